@@ -19,6 +19,7 @@ import io.github.serfhandler.util.Names;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -160,6 +161,9 @@ public final class ClusterProblems {
 
   /** The number of other alive nodes. */
   private int alive;
+
+  /** The results of {@link #mayBeNodeDrain}, which examines all services of a node. */
+  private final Map<String, Boolean> nodeDrains = new HashMap<>();
 
   private ClusterProblems(Snapshot snapshot, Evidence evidence, long now) {
     this.snapshot = snapshot;
@@ -439,7 +443,7 @@ public final class ClusterProblems {
             ? Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(List.of(name)))
             : Problem.critical(ProblemCode.SERVICE_DOWN, outText(List.of(name)));
     List<String> whole = new ArrayList<>(service.reasons.keySet());
-    whole.removeIf(node -> snapshot.node(node).filter(NamedInstance::mayBeNodeDrain).isEmpty());
+    whole.removeIf(node -> !nodeDrains.computeIfAbsent(node, this::mayBeNodeDrain));
     String undrain =
         whole.isEmpty()
             ? UNDRAIN + " " + name
@@ -450,6 +454,10 @@ public final class ClusterProblems {
         .fix(service.isDrained() ? undrain : "for details, run: serf-handler why " + name)
         .naming(name)
         .on(nodes);
+  }
+
+  private boolean mayBeNodeDrain(String node) {
+    return snapshot.node(node).filter(NamedInstance::mayBeNodeDrain).isPresent();
   }
 
   private static String drainedText(List<String> services) {

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** Reports drains as notes, so that they are not forgotten. Stateless. */
 final class ForgottenDrains {
@@ -35,15 +36,20 @@ final class ForgottenDrains {
   static List<Problem> of(Catalog catalog, DownReasons reasons, Set<String> reported, long now) {
     List<Problem> notes = new ArrayList<>();
     for (Node node : catalog.nodes()) {
+      if (node.status() != MemberStatus.ALIVE
+          || node.services().stream().noneMatch(ForgottenDrains::mayBeDrained)) {
+        continue;
+      }
+      Function<ServiceRegistration, String> drainName = NamedInstance.drainNames(node);
+      boolean isPartlyUp = node.down().size() < node.services().size();
       Map<Reason, Set<String>> byReason = new TreeMap<>(Comparator.comparing(Reason::text));
-      for (ServiceRegistration one :
-          node.status() == MemberStatus.ALIVE ? node.services() : List.<ServiceRegistration>of()) {
+      for (ServiceRegistration one : node.services()) {
         Map<String, Reason> named = new TreeMap<>();
         if (one.down()) {
           reasons
               .of(one.product(), one.service(), node.instance(one))
-              .ifPresent(reason -> named.put(NamedInstance.drainName(node, one), reason));
-        } else if (one.metadata().listing().entries().size() > 1) {
+              .ifPresent(reason -> named.put(drainName.apply(one), reason));
+        } else if (mayBeDrained(one)) {
           NamedInstance.of(node.name(), one).forEach(id -> named.put(id.name(), id.reason()));
         }
         named.forEach(
@@ -67,13 +73,15 @@ final class ForgottenDrains {
                       .because(reason.text())
                       .fix(
                           "if the drain is no longer needed, run on that node: serf-handler undrain"
-                              + (names.size() == 1 && node.down().size() < node.services().size()
-                                  ? " " + Names.of(names)
-                                  : ""))
+                              + (names.size() == 1 && isPartlyUp ? " " + Names.of(names) : ""))
                       .on(List.of(node.name()))
                       .found(startMillis(reason))));
     }
     return notes;
+  }
+
+  private static boolean mayBeDrained(ServiceRegistration service) {
+    return service.down() || service.metadata().listing().entries().size() > 1;
   }
 
   /** Returns the start of a drain in epoch milliseconds, or 0 if it is unknown. */

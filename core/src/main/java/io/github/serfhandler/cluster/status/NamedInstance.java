@@ -9,7 +9,10 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
 
 /**
  * One service ID of an announced instance, as commands and the dashboard show it. Immutable.
@@ -29,19 +32,22 @@ public record NamedInstance(String id, String name, Reason reason) {
     return named.size() == 1 && named.get(0).id.equals(service.service()) ? List.of() : named;
   }
 
-  /** Returns the argument for {@code undrain}: the instance's name if its siblings are not down. */
-  public static String drainName(Node node, ServiceRegistration service) {
-    List<NamedInstance> ids = of(node.name(), service);
-    boolean isSingledOut =
-        ids.size() == 1
-            && ids.get(0).name.matches("\\w[\\w.-]*")
-            && node.services().stream()
-                .anyMatch(
-                    one ->
-                        !one.down()
-                            && one.product().equals(service.product())
-                            && one.service().equals(service.service()));
-    return isSingledOut ? ids.get(0).name : service.product() + "/" + service.service();
+  /**
+   * Returns the argument for {@code undrain} for each instance of a node: the instance's name if
+   * its siblings are not down, and otherwise that of its service.
+   */
+  public static Function<ServiceRegistration, String> drainNames(Node node) {
+    Set<String> up = new HashSet<>();
+    for (ServiceRegistration one : node.services()) {
+      if (!one.down()) {
+        up.add(one.product() + "/" + one.service());
+      }
+    }
+    return instance -> {
+      String service = instance.product() + "/" + instance.service();
+      List<NamedInstance> ids = up.contains(service) ? of(node.name(), instance) : List.of();
+      return ids.size() == 1 && ids.get(0).name.matches("\\w[\\w.-]*") ? ids.get(0).name : service;
+    };
   }
 
   /**

@@ -24,7 +24,9 @@ import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
@@ -34,16 +36,21 @@ import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class ClusterProblemsTest {
   private static final long NOW = 1_000_000;
@@ -539,5 +546,44 @@ class ClusterProblemsTest {
     ClusterProblems.Evidence evidence =
         new ClusterProblems.Evidence(DownReasons.NONE, KnownNodes.NONE, Map.of());
     return ClusterProblems.of(snapshot, evidence, 0).stream().map(Problem::remedy).toList();
+  }
+
+  /** An examination of the whole node for each service would not finish within the timeout. */
+  @Tag("slow")
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Test
+  void reportsADrainedNodeWithAnyNumberOfServicesOnce() {
+    Listing.Check drain = Listing.Check.ofNodeMaintenance("", "drained");
+    Listing.Entry entry =
+        new Listing.Entry("id", "", false, List.of(drain), JsonObject.EMPTY, ServiceMetadata.NONE);
+    InstanceMetadata metadata = InstanceMetadata.NONE.with(new Listing(List.of(entry), false));
+    List<ServiceRegistration> services = new ArrayList<>();
+    for (int port = 1; port <= 40_000; port++) {
+      services.add(
+          new ServiceRegistration(
+              "shop", "s" + port, port, 100, "tcp", null, true, false, metadata, "drained"));
+    }
+    Catalog members =
+        Catalog.of(
+            List.of(
+                new Member(
+                    "n1",
+                    InetAddress.getLoopbackAddress(),
+                    7946,
+                    Map.of("products", "shop"),
+                    MemberStatus.ALIVE)));
+    Catalog catalog = members.with(List.of(members.nodes().get(0).withRecorded(services)));
+    Snapshot snapshot =
+        new Snapshot(
+            "n1",
+            catalog,
+            catalog.view(ProductSubscription.of(List.of("shop"), List.of())),
+            Map.of());
+
+    List<Problem> found =
+        ClusterProblems.of(
+            snapshot, new ClusterProblems.Evidence(DownReasons.NONE, KnownNodes.NONE, Map.of()), 0);
+
+    assertThat(found).map(Problem::code).containsExactly(ProblemCode.SERVICE_DOWN);
   }
 }

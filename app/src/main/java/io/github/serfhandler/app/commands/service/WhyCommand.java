@@ -23,6 +23,7 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -297,9 +298,11 @@ public final class WhyCommand {
     ServiceName wanted = new ServiceName(service.product(), service.service());
     boolean isMeantToReach =
         settings.get(SettingsTable.USES).map(uses -> uses.contains(wanted)).orElse(true);
+    ZonePreference zones = Factories.zones(settings);
     return new Knowledge(
         snapshot,
-        Factories.zones(settings),
+        zones,
+        new WhyIndex(snapshot, zones),
         reasons,
         silent,
         shown,

@@ -99,6 +99,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
   record Knowledge(
       Snapshot snapshot,
       ZonePreference zones,
+      WhyIndex index,
       DownReasons reasons,
       Set<String> silent,
       List<WhyFile> files,
@@ -124,13 +125,13 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     Instance instance = node.instance(service);
     List<Step> steps = new ArrayList<>();
     steps.add(condition(Result.OK, "tag", node.name() + " announces " + service, ""));
-    steps.add(ofNode(node, instance, known.snapshot));
+    steps.add(ofNode(node, instance, known));
     if (node.status() == MemberStatus.ALIVE) {
       steps.add(ofService(node, service, instance, known));
       List<NamedInstance> down = ids.stream().filter(NamedInstance::isDown).toList();
       boolean isOut = !service.down() && !ids.isEmpty() && down.equals(ids);
       for (NamedInstance one : down) {
-        String remedy = remedy(node, service, one.reason());
+        String remedy = remedy(node, service, one.reason(), known);
         steps.add(condition(isOut ? Result.FAIL : Result.WARN, "instance", one.describe(), remedy));
       }
       if (isOut) {
@@ -140,7 +141,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     boolean isSeen = known.snapshot.subscription().sees(service.product(), service.service());
     steps.add(ofProduct(service, isSeen, known.snapshot));
     if (isSeen) {
-      WhySelection.step(instance, known.snapshot, known.zones).ifPresent(steps::add);
+      WhySelection.step(instance, known.snapshot, known.zones, known.index).ifPresent(steps::add);
       addOutputSteps(steps, service, instance, known);
     }
     return new WhyInstance(name, names, steps);
@@ -159,10 +160,11 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     return new Step(result, true, subject, finding, remedy, /* namesSubject= */ false);
   }
 
-  private static Step ofNode(Node node, Instance instance, Snapshot snapshot) {
+  private static Step ofNode(Node node, Instance instance, Knowledge known) {
     if (node.status() == MemberStatus.ALIVE) {
       return condition(Result.OK, "node", node.name() + " is alive", "");
     }
+    Snapshot snapshot = known.snapshot;
     String status =
         node.name()
             + (node.status() == MemberStatus.FAILED
@@ -176,18 +178,17 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
         seesOthers
             ? "check that " + node.name() + " is running, and its Serf agent: systemctl status serf"
             : "this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY;
-    for (RetainedInstance one : snapshot.allZones().retained()) {
-      if (one.instance().equals(instance) && one.service().equals(instance.source().service())) {
-        String until = one.until().truncatedTo(ChronoUnit.SECONDS).toString();
-        return condition(
-            Result.WARN,
-            "node",
-            "%s; the instance is retained by the mass-loss guard until %s, because %s"
-                .formatted(status, until, one.cause().reason()),
-            remedy);
-      }
+    RetainedInstance retained = known.index.retained(instance).orElse(null);
+    if (retained == null) {
+      return condition(Result.FAIL, "node", status, remedy);
     }
-    return condition(Result.FAIL, "node", status, remedy);
+    String until = retained.until().truncatedTo(ChronoUnit.SECONDS).toString();
+    return condition(
+        Result.WARN,
+        "node",
+        "%s; the instance is retained by the mass-loss guard until %s, because %s"
+            .formatted(status, until, retained.cause().reason()),
+        remedy);
   }
 
   private static Step ofService(
@@ -218,9 +219,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       return condition(Result.FAIL, "service", reason + "; another instance is active", "");
     } else if (service.isStandby()) {
       reason += "; no instance is active, and an active/standby service does not fail open";
-    } else if (service.starting()
-        && !hasHealthy
-        && known.snapshot.withFailed().instances(service.product(), service.service()).size() > 1) {
+    } else if (service.starting() && !hasHealthy && known.index.count(service) > 1) {
       reason +=
           "; it is excluded from fail-open because it has never been healthy, or"
               + " failed while others were healthy";
@@ -230,18 +229,16 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
         isUsed ? Result.WARN : Result.FAIL,
         "service",
         reason + (isUsed ? FAIL_OPEN_SUFFIX : ""),
-        remedy(node, service, why));
+        remedy(node, service, why, known));
   }
 
-  private static String remedy(Node node, ServiceRegistration service, Reason reason) {
+  private static String remedy(
+      Node node, ServiceRegistration service, Reason reason, Knowledge known) {
     String there = " on " + node.name() + ": ";
     if (reason.code() == Code.DRAINED) {
       return "to put it back into rotation, run"
           + there
-          + "serf-handler undrain"
-          + (NamedInstance.mayBeNodeDrain(node)
-              ? ""
-              : " " + NamedInstance.drainName(node, service));
+          + known.index.undrainCommand(node, service);
     } else if (reason.code() == Code.SET_BY_HAND) {
       return "remove it from the Serf agent's configuration, then run"
           + there

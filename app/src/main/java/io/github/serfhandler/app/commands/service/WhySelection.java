@@ -17,11 +17,13 @@ final class WhySelection {
   private WhySelection() {}
 
   /** Returns the step of {@link WhyInstance}; empty if this node has made no choice. */
-  static Optional<Step> step(Instance instance, Snapshot snapshot, ZonePreference zones) {
+  static Optional<Step> step(
+      Instance instance, Snapshot snapshot, ZonePreference zones, WhyIndex index) {
     String product = instance.source().product();
     String service = instance.source().service();
     if (snapshot.allZones().instances(product, service).contains(instance)) {
-      return Optional.ofNullable(zones.choices(snapshot).get(product + "/" + service))
+      return index
+          .choice(instance.source())
           .map(choice -> ofZone(instance, choice, snapshot, zones));
     } else if (snapshot.unreachable().contains(instance)) {
       return Optional.of(

@@ -81,6 +81,7 @@ class WhyInstanceTest {
         new Knowledge(
             snapshot,
             ZonePreference.NONE,
+            new WhyIndex(snapshot, ZonePreference.NONE),
             reasons,
             Set.of(),
             List.of(files),

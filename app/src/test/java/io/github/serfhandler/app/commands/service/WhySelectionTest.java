@@ -52,7 +52,12 @@ class WhySelectionTest {
     Node node = snapshot.node(name).orElseThrow();
 
     WhyInstance.Step step =
-        WhySelection.step(node.instance(node.services().get(0)), snapshot, ZONES).orElseThrow();
+        WhySelection.step(
+                node.instance(node.services().get(0)),
+                snapshot,
+                ZONES,
+                new WhyIndex(snapshot, ZONES))
+            .orElseThrow();
 
     assertThat(step.result()).isEqualTo(result);
     assertThat(step.finding()).contains(finding);

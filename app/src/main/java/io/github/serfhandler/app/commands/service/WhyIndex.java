@@ -1,0 +1,63 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.RetainedInstance;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.cluster.status.NamedInstance;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The facts about a whole snapshot or node that the trace of each instance needs, so that they are
+ * computed once for a service with thousands of instances. Confined to one thread.
+ */
+final class WhyIndex {
+  private final Map<String, ZonePreference.Choice> choices;
+  private final View withFailed;
+  private final Map<List<?>, RetainedInstance> retained = new HashMap<>();
+  private final Map<String, Function<ServiceRegistration, String>> undrainArguments =
+      new HashMap<>();
+
+  WhyIndex(Snapshot snapshot, ZonePreference zones) {
+    choices = zones.choices(snapshot);
+    withFailed = snapshot.withFailed();
+    for (RetainedInstance one : snapshot.allZones().retained()) {
+      retained.putIfAbsent(List.of(one.service(), one.instance()), one);
+    }
+  }
+
+  /** Returns the choice among the zones; empty if the service has no zone preference. */
+  Optional<ZonePreference.Choice> choice(ServiceRegistration service) {
+    return Optional.ofNullable(choices.get(service.product() + "/" + service.service()));
+  }
+
+  /** Returns the number of instances, including those that are down or on failed nodes. */
+  int count(ServiceRegistration service) {
+    return withFailed.instances(service.product(), service.service()).size();
+  }
+
+  Optional<RetainedInstance> retained(Instance instance) {
+    return Optional.ofNullable(retained.get(List.of(instance.source().service(), instance)));
+  }
+
+  /** Returns the command that ends the drain of an instance. */
+  String undrainCommand(Node node, ServiceRegistration service) {
+    return "serf-handler undrain"
+        + undrainArguments
+            .computeIfAbsent(node.name(), name -> undrainArguments(node))
+            .apply(service);
+  }
+
+  private static Function<ServiceRegistration, String> undrainArguments(Node node) {
+    return NamedInstance.mayBeNodeDrain(node)
+        ? service -> ""
+        : NamedInstance.drainNames(node).andThen(name -> " " + name);
+  }
+}
