@@ -245,7 +245,7 @@ public final class DrainWait {
     for (LocalInstance service : LocalInstance.all(agent)) {
       for (LocalInstance.Failure check : service.failures()) {
         if (awaited.stream().anyMatch(service::is)
-            && standbys.stream().noneMatch(service::is)
+            && service.names().stream().noneMatch(standbys::contains)
             && isRecent(check)) {
           return "%s is %s: %s"
               .formatted(
@@ -274,15 +274,19 @@ public final class DrainWait {
       if (one.isStandby()
           && awaited.stream()
               .anyMatch(
-                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.matches(endpoint, entry))
-          && (isStartOverdue()
-              || isOverdue()
-              || LocalInstance.all(agent).stream()
-                  .filter(service -> service.is(endpoint))
-                  .flatMap(service -> service.failures().stream())
-                  .anyMatch(this::isRecent))) {
+                  entry ->
+                      entry.equals(LocalServices.ALL) || ServiceTags.matches(endpoint, entry))) {
         standbys.add(endpoint);
       }
+    }
+    if (!standbys.isEmpty() && !isStartOverdue() && !isOverdue()) {
+      Set<String> checked = new HashSet<>();
+      for (LocalInstance service : LocalInstance.all(agent)) {
+        if (service.failures().stream().anyMatch(this::isRecent)) {
+          checked.addAll(service.names());
+        }
+      }
+      standbys.retainAll(checked);
     }
   }
 
@@ -404,7 +408,10 @@ public final class DrainWait {
     ask(cluster, query, expected);
     // Nodes of other products may not run serf-handler, or another program may respond there.
     SortedSet<String> users = cluster.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
-    services.forEach(one -> users.addAll(cluster.of(one.product())));
+    services.stream()
+        .map(ServiceRegistration::product)
+        .distinct()
+        .forEach(product -> users.addAll(cluster.of(product)));
     if (!hasDaemon) {
       users.remove(self);
     }

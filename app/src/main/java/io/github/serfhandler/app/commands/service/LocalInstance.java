@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A service of this node, as the daemon reports it through {@link AgentClient}. Immutable.
@@ -85,5 +86,13 @@ record LocalInstance(String endpoint, String source, String state, List<Failure>
    */
   boolean is(String named) {
     return !new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).services(named).isEmpty();
+  }
+
+  /** Returns the normalised names for which {@link #is} holds: with and without the port. */
+  List<String> names() {
+    return new ServiceTags(Map.of(ServiceTags.SVC, endpoint))
+        .node().services().stream()
+            .flatMap(one -> Stream.of(one.toString(), ServiceTags.withoutPort(one.toString())))
+            .toList();
   }
 }
