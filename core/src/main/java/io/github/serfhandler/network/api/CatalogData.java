@@ -115,6 +115,9 @@ final class CatalogData {
   /** Whether all nodes are as in the previous catalog, so that no entry needs a new node. */
   private final boolean hasSameNodes;
 
+  /** The results of {@link #generatedIds}, by node. Used only by the constructor. */
+  private final Map<String, Set<String>> generatedIds = new HashMap<>();
+
   private final DownReasons reasons;
   private final String defaultName;
   private final SortedMap<String, Datacenter> datacenters = new TreeMap<>();
@@ -357,25 +360,28 @@ final class CatalogData {
    * another.
    */
   private Listing.Entry withUniqueId(Listing.Entry entry, Instance instance) {
-    Node node =
-        entry.id().startsWith(instance.node() + ":")
-            ? snapshot.node(instance.node()).orElse(null)
-            : null;
-    if (node == null) {
-      return entry;
-    }
-    for (ServiceRegistration other : node.services()) {
-      for (String name : List.of(other.service(), other.product() + "-" + other.service())) {
-        if (other.metadata().listing().entries().isEmpty()
-            && entry
-                .id()
-                .equals(
-                    ServiceEntry.id(node.name(), node.addr(), name, other.port(), other.addr()))) {
-          return entry.withId(entry.id() + ":registered");
+    return entry.id().startsWith(instance.node() + ":")
+            && generatedIds
+                .computeIfAbsent(instance.node(), this::generatedIds)
+                .contains(entry.id())
+        ? entry.withId(entry.id() + ":registered")
+        : entry;
+  }
+
+  /** Returns the IDs that the catalog generates for the instances of a node that have none. */
+  private Set<String> generatedIds(String nodeName) {
+    Set<String> ids = new HashSet<>();
+    Node node = snapshot.node(nodeName).orElse(null);
+    if (node != null) {
+      for (ServiceRegistration one : node.services()) {
+        if (one.metadata().listing().entries().isEmpty()) {
+          for (String name : List.of(one.service(), one.product() + "-" + one.service())) {
+            ids.add(ServiceEntry.id(nodeName, node.addr(), name, one.port(), one.addr()));
+          }
         }
       }
     }
-    return entry;
+    return ids;
   }
 
   /**

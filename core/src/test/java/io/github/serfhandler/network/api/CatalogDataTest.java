@@ -4,23 +4,32 @@ import static io.github.serfhandler.catalog.Fixtures.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.SharedInstances;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.api.CatalogData.AnswerKey;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.http.ServerResponse;
+import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class CatalogDataTest {
   private final CatalogData data =
@@ -141,5 +150,44 @@ class CatalogDataTest {
 
   private static AnswerKey key(String path) {
     return AnswerKey.of(path, "");
+  }
+
+  /** A comparison of each ID with all instances would not finish within the timeout. */
+  @Tag("slow")
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Test
+  void findsTheIdThatCollidesWithAGeneratedOneAmongManyContainers() {
+    List<ServiceRegistration> services = new ArrayList<>();
+    services.add(new ServiceRegistration("shop", "c7", 80));
+    for (int port = 1; port <= 60_000; port++) {
+      Listing.Entry entry =
+          new Listing.Entry(
+              "n1:c" + port + ":80", "", false, List.of(), JsonObject.EMPTY, ServiceMetadata.NONE);
+      services.add(
+          new ServiceRegistration("shop", "web", port)
+              .with(InstanceMetadata.NONE.with(new Listing(List.of(entry), false))));
+    }
+    Catalog members =
+        Catalog.of(
+            List.of(
+                new Member(
+                    "n1",
+                    InetAddress.getLoopbackAddress(),
+                    7946,
+                    Map.of("products", "shop"),
+                    MemberStatus.ALIVE)));
+    Catalog catalog = members.with(List.of(members.nodes().get(0).withRecorded(services)));
+    Snapshot snapshot =
+        new Snapshot(
+            "n1",
+            catalog,
+            catalog.view(ProductSubscription.of(List.of("shop"), List.of())),
+            Map.of());
+
+    Datacenter shop = new CatalogData(snapshot, DownReasons.NONE, false).datacenter("shop");
+
+    assertThat(
+            shop.instances("web").stream().map(one -> one.id()).filter(id -> !id.endsWith(":80")))
+        .containsExactly("n1:c7:80:registered");
   }
 }
