@@ -2,7 +2,6 @@ package io.github.serfhandler.template;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -53,11 +52,16 @@ final class Model {
       List.of("name", "addr", "status", "roles", "products", "tags", "distance");
 
   private final Snapshot snapshot;
+  private final Map<String, Set<Instance>> retained;
   private final IdentityHashMap<String, String> originals = new IdentityHashMap<>();
   private final Map<String, Map<String, String>> tags = new HashMap<>();
 
+  /** Null until a template asks for instances that are out of rotation. */
+  private @Nullable View withDown;
+
   Model(Snapshot snapshot) {
     this.snapshot = snapshot;
+    this.retained = snapshot.view().retainedByService();
   }
 
   /**
@@ -116,15 +120,10 @@ final class Model {
    * @param withDown whether to include instances that are out of rotation
    */
   List<ModelFields> instances(String product, String service, boolean withDown) {
-    Set<Instance> held = new HashSet<>();
-    for (RetainedInstance one : snapshot.view().retained()) {
-      if (one.product().equals(product) && one.service().equals(service)) {
-        held.add(one.instance());
-      }
-    }
+    Set<Instance> held = retained.getOrDefault(product + "/" + service, Set.of());
     List<ModelFields> all = new ArrayList<>();
     Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
-    View view = withDown ? snapshot.view().withDown() : snapshot.view();
+    View view = withDown ? withDown() : snapshot.view();
     for (Instance instance : view.instances(product, service)) {
       ServiceRegistration registration = instance.source();
       ServiceMetadata labels = registration.metadata().labels();
@@ -154,6 +153,13 @@ final class Model {
                   }));
     }
     return all;
+  }
+
+  private View withDown() {
+    if (withDown == null) {
+      withDown = snapshot.view().withDown();
+    }
+    return withDown;
   }
 
   List<ModelFields> nodes() {
