@@ -1,6 +1,7 @@
 package io.github.serfhandler.catalog;
 
 import java.net.InetSocketAddress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -17,8 +18,9 @@ public record Reachability(Set<InetSocketAddress> reachable, Set<InetSocketAddre
   public static final Reachability NONE = new Reachability(Set.of(), Set.of());
 
   public Reachability {
-    reachable = Set.copyOf(reachable);
-    unreachable = Set.copyOf(unreachable);
+    // Set.copyOf takes quadratic time for consecutive addresses and ports, whose hashes cluster.
+    reachable = Collections.unmodifiableSet(new HashSet<>(reachable));
+    unreachable = Collections.unmodifiableSet(new HashSet<>(unreachable));
   }
 
   /** Removes the unreachable instances from a snapshot that has no zone preference yet. */

@@ -2,6 +2,7 @@ package io.github.serfhandler.catalog;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +38,8 @@ public record Snapshot(
   public Snapshot {
     distances = Map.copyOf(distances);
     lost = Map.copyOf(lost);
-    unreachable = Set.copyOf(unreachable);
+    // Set.copyOf takes quadratic time for consecutive ports, whose hashes cluster.
+    unreachable = Collections.unmodifiableSet(new HashSet<>(unreachable));
   }
 
   /** Creates a snapshot without a zone preference and without unreachable instances. */

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,17 +174,16 @@ final class GuardChecks {
     if (checks.isEmpty()) {
       return List.of();
     }
-    return checks.values().stream()
-        .filter(one -> one.age(now) >= INTERVAL_NANOS)
-        .filter(one -> one.isBesideRetained || one.failures > 0 || now - nextSample >= 0)
-        .sorted(
-            Comparator.comparingLong((Check one) -> -one.age(now))
-                .thenComparing(one -> Collections.disjoint(consumed, one.services))
-                .thenComparing(one -> one.failures == 0)
-                .thenComparingInt(one -> one.rank))
-        .limit(max)
-        .map(one -> one.endpoint)
-        .toList();
+    Stream<Check> due =
+        checks.values().stream()
+            .filter(one -> one.age(now) >= INTERVAL_NANOS)
+            .filter(one -> one.isBesideRetained || one.failures > 0 || now - nextSample >= 0);
+    Comparator<Check> order =
+        Comparator.comparingLong((Check one) -> -one.age(now))
+            .thenComparing(one -> Collections.disjoint(consumed, one.services))
+            .thenComparing(one -> one.failures == 0)
+            .thenComparingInt(one -> one.rank);
+    return Smallest.of(due, max, order).stream().map(one -> one.endpoint).toList();
   }
 
   /** Records a batch of connections, with the reasons of those that failed. */

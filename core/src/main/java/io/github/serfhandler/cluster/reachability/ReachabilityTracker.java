@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -252,26 +251,12 @@ final class ReachabilityTracker {
 
   /** Returns up to {@code max} targets for which a connection is due. */
   List<Target> due(int max, long now) {
-    if (max == 0) {
-      return List.of();
-    }
     Comparator<ProbeState> order =
         Comparator.comparing((ProbeState state) -> !state.isUrgent)
             .thenComparingLong(state -> state.dueIn(now));
-    // After a start in a large cluster, all targets are due, so they are not all sorted.
-    PriorityQueue<ProbeState> first = new PriorityQueue<>(order.reversed());
-    all()
-        .filter(state -> state.dueIn(now) <= 0)
-        .forEach(
-            state -> {
-              if (first.size() < max) {
-                first.add(state);
-              } else if (order.compare(state, first.element()) < 0) {
-                first.remove();
-                first.add(state);
-              }
-            });
-    return first.stream().sorted(order).map(ProbeState::target).toList();
+    return Smallest.of(all().filter(state -> state.dueIn(now) <= 0), max, order).stream()
+        .map(ProbeState::target)
+        .toList();
   }
 
   /** Returns the nanoseconds until a connection is due; {@link Long#MAX_VALUE} if none will be. */
