@@ -2,6 +2,7 @@ package io.github.serfhandler.network.ui;
 
 import static java.util.concurrent.CompletableFuture.runAsync;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.history.Change;
@@ -77,6 +78,9 @@ final class PageState implements AutoCloseable {
   private long agentLost;
 
   private long savedAt;
+
+  /** The other nodes' responses that the sections contain; null after a new snapshot. */
+  private @Nullable DownReasons shownResponses;
 
   private volatile @Nullable Snapshot shown;
 
@@ -173,6 +177,7 @@ final class PageState implements AutoCloseable {
       return;
     }
     shown = snapshot;
+    shownResponses = null;
     Map<String, Row> rows = history.update(snapshot.catalog(), mayHaveForgotten, clock.millis());
     sections.put("nodes", Section.of(List.copyOf(rows.values()), Row::json));
     sections.put("kept", ServiceSections.kept(snapshot));
@@ -218,12 +223,7 @@ final class PageState implements AutoCloseable {
     sections.put("uses", ServiceSections.uses(monitor.uses()));
     sections.putAll(local.collect());
     if (snapshot != null) {
-      DownReasons why =
-          monitor.reasons().reasons(snapshot.catalog()).withRecords(snapshot.catalog());
-
-      sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
-      sections.put(
-          "reasonCodes", new Section(why, out -> why.json(one -> one.code().name()).writeTo(out)));
+      updateReasons(snapshot.catalog());
     }
     List<Change> recent = new ArrayList<>(changes.recent());
     recent.sort(Comparator.comparingLong(Change::time));
@@ -240,6 +240,18 @@ final class PageState implements AutoCloseable {
       Map<String, Object> parts = new HashMap<>(latest);
       parts.put(ALL, latest);
       data.update(new Overview(latest), parts);
+    }
+  }
+
+  private void updateReasons(Catalog catalog) {
+    DownReasons responses = monitor.reasons().reasons(catalog);
+    // Decoding the reasons of all instances is too expensive to repeat every second.
+    if (!responses.equals(shownResponses)) {
+      shownResponses = responses;
+      DownReasons why = responses.withRecords(catalog);
+      sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
+      sections.put(
+          "reasonCodes", new Section(why, out -> why.json(one -> one.code().name()).writeTo(out)));
     }
   }
 
