@@ -57,6 +57,9 @@ public record ZonePreference(Set<String> services, int minimum) {
       return choices;
     }
     Map<String, Set<Instance>> retained = snapshot.allZones().retainedByService();
+    Map<String, Boolean> localNodes = new HashMap<>();
+    Predicate<Instance> isLocal =
+        one -> localNodes.computeIfAbsent(one.node(), node -> isInOwnZone(one, snapshot));
     snapshot
         .allZones()
         .forEachService(
@@ -64,16 +67,16 @@ public record ZonePreference(Set<String> services, int minimum) {
               if ((services.contains(ALL) || services.contains(name))
                   && instances.stream().noneMatch(ZonePreference::isActiveStandby)) {
                 choices.put(
-                    name, choose(instances, retained.getOrDefault(name, Set.of()), snapshot));
+                    name, choose(instances, retained.getOrDefault(name, Set.of()), isLocal));
               }
             });
     return choices;
   }
 
-  private Choice choose(List<Instance> instances, Set<Instance> retained, Snapshot snapshot) {
+  private Choice choose(
+      List<Instance> instances, Set<Instance> retained, Predicate<Instance> isLocal) {
     List<Instance> loaded = Instance.withLoad(instances);
     Predicate<Instance> isHealthy = one -> !one.source().down() && !retained.contains(one);
-    Predicate<Instance> isLocal = one -> isInOwnZone(one, snapshot);
     Predicate<Instance> isUsed = isHealthy.and(isLocal);
     if (loaded.stream().filter(isUsed).count() < minimum) {
       isUsed = loaded.stream().anyMatch(isHealthy) ? isHealthy : any -> true;
