@@ -16,7 +16,7 @@ import sys
 RPC_PORT, SERF_PORT, PEER_PORT = 7373, 7946, 7947
 ETHERNET_HEADER = 14
 ALL_PROTOCOLS, IPV4 = 0x0003, 0x0800
-MAX_PER_KIND = 40
+MAX_PER_KIND = 80
 
 
 def unpack(data, i):
@@ -111,7 +111,8 @@ def messages(streams, packets):
                 if header["Seq"] in queries and body.get("Type") == b"response" and body["From"]:
                     yield queries[header["Seq"]], "response", body["From"].decode(), body["Payload"] or b""
                 elif body.get("Name") == b"node_record":
-                    yield "node_record", "direct", node, body["Payload"]
+                    name = "node_peer" if body["Payload"].startswith(b"node_peer ") else "node_record"
+                    yield name, "direct", node, body["Payload"]
     for packet in packets:
         yield "serf_port", "packet", "-", packet
 
