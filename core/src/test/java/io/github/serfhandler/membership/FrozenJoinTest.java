@@ -4,12 +4,15 @@ import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.sync.MessageCipher;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.http.HttpServer;
@@ -17,11 +20,13 @@ import io.github.serfhandler.util.http.ServerResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Arrays;
@@ -34,24 +39,34 @@ import javax.crypto.KeyAgreement;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads the join token in {@code compat/setup}, and replays both sides of the join exchange. */
 @Timeout(60)
+@ParameterizedClass
+@EnumSource(value = FrozenMessages.class, from = "FIFTH")
 class FrozenJoinTest {
   private static final System.Logger LOG = System.getLogger("test");
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final Member INVITER = member("m1", "192.0.2.1");
   private static final Member JOINER = member("second", "192.0.2.12");
 
-  private final JoinToken token = JoinToken.parse(FIFTH.readSetup("invitation.txt"));
-  private final Keyring keyring =
-      Keyring.parse(FIFTH.readSetup("init/etc/serf-handler/keyring.json"));
+  private final FrozenMessages release;
+  private final JoinToken token;
+  private final Keyring keyring;
   private final HttpServer released =
       new HttpServer(
           new HttpServer.Options(new InetSocketAddress(LOOPBACK, 0), Optional.empty(), 2048), LOG);
   private volatile JsonObject lastRequest = JsonObject.EMPTY;
+
+  FrozenJoinTest(FrozenMessages release) {
+    this.release = release;
+    token = JoinToken.parse(release.readSetup("invitation.txt"));
+    keyring = Keyring.parse(release.readSetup("init/etc/serf-handler/keyring.json"));
+  }
 
   /** A captured HTTP request, with its decrypted content and that of the response. */
   private record Exchange(Message http, JsonObject request, JsonObject response) {}
@@ -65,11 +80,13 @@ class FrozenJoinTest {
   void readsAndWritesTheToken() {
     assertThat(token.members()).containsExactly(new InetSocketAddress("192.0.2.1", 7947));
     assertThat(token.products()).containsExactly("shop", "blog");
-    assertThat(token.expiry()).isEqualTo(Instant.parse("2026-12-29T05:44:49Z"));
-    assertThat(FIFTH.readSetup("init/etc/serf-handler/cluster.json"))
+    assertThat(token.expiry())
+        .isEqualTo(
+            Instant.parse(release == FIFTH ? "2026-12-29T05:44:49Z" : "2026-12-31T07:34:35Z"));
+    assertThat(release.readSetup("init/etc/serf-handler/cluster.json"))
         .contains("%016x".formatted(token.clusterId()));
     assertThat(token.isIssuedBy(keyring)).isTrue();
-    assertThat(FIFTH.readSetup("invitation.txt").strip())
+    assertThat(release.readSetup("invitation.txt").strip())
         .endsWith(tokenFor(token.members()).text());
   }
 
@@ -89,18 +106,7 @@ class FrozenJoinTest {
   @Test
   void obtainsTheKeysFromAReleasedMember() throws Exception {
     Exchange join = exchange("keyring");
-    Exchange known = exchange("namesake");
-    // Each request has a new public key, for which the keyring must be encrypted again.
-    JoinClient client =
-        clientOf(
-            join,
-            request -> {
-              byte[] sealed = sharedWith(request).request(keyringIn(known.response()));
-              return known
-                  .response()
-                  .with("public_key", known.request().required("public_key"))
-                  .with("keyring", JsonValue.of(Base64.getEncoder().encodeToString(sealed)));
-            });
+    JoinClient client = clientOf(join, this::handOver);
     assertThat(client.requestKeys("second"))
         .isEqualTo(
             new JoinClient.Handover(keyring, INVITER, released.address(), Optional.of(JOINER)));
@@ -117,6 +123,39 @@ class FrozenJoinTest {
     assertThat(lastRequest).isEqualTo(probe.request());
   }
 
+  @Test
+  void asksAndRespondsHowManyServicesAMemberKnows() throws Exception {
+    assumeTrue(release != FIFTH, "the sixth release added this request");
+    Exchange count = exchange("services_of");
+    JoinClient client = clientOf(count, request -> count.response());
+    assertThat(client.servicesOf(released.address(), "second")).isZero();
+    assertThat(lastRequest).isEqualTo(count.request());
+    assertThat(respond(count, keyring, INVITER, JOINER)).isEqualTo(count.response());
+  }
+
+  @Test
+  void looksUpANameAtFurtherMembers() throws Exception {
+    assumeTrue(release != FIFTH, "the sixth release added this request");
+    Exchange free = exchange("lookup");
+    Exchange taken = exchange("gone");
+    Member gone =
+        new Member("gone", Addresses.parse("192.0.2.2"), 7956, Map.of(), MemberStatus.FAILED);
+    assertThat(respond(free, keyring, INVITER, gone)).isEqualTo(free.response());
+    assertThat(respond(taken, keyring, INVITER, gone)).isEqualTo(taken.response());
+
+    JoinClient unused =
+        clientOf(
+            free,
+            request ->
+                request.member("lookup").isPresent()
+                    ? taken.response()
+                    : handOver(request).without("namesake"));
+    JoinToken twoMembers = tokenFor(List.of(released.address(), released.address()));
+    JoinClient client = new JoinClient(twoMembers, clockOf(free.request()), Duration.ofSeconds(30));
+    assertThat(client.requestKeys("third").namesake()).contains(gone);
+    assertThat(withoutKeys(lastRequest)).isEqualTo(withoutKeys(free.request()));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "CLOCK, init/etc/serf-handler/keyring.json, synchronise the clocks",
@@ -125,7 +164,7 @@ class FrozenJoinTest {
   })
   void writesAndReadsRefusals(String refusal, String keys, String message) throws IOException {
     Exchange refused = exchange(refusal);
-    assertThat(respond(refused, Keyring.parse(FIFTH.readSetup(keys)), INVITER))
+    assertThat(respond(refused, Keyring.parse(release.readSetup(keys)), INVITER))
         .isEqualTo(refused.response());
     JoinClient client = clientOf(refused, request -> refused.response());
     assertThatExceptionOfType(JoinException.class)
@@ -148,19 +187,20 @@ class FrozenJoinTest {
     return JoinToken.issue(keyring, token.clusterId(), token.expiry(), members, token.products());
   }
 
-  /** Returns the first exchange whose response contains a text. */
+  /** Returns the first exchange whose request or response contains a text. */
   private Exchange exchange(String part) {
-    List<Message> all = FIFTH.duringSetup("join");
+    List<Message> all = release.duringSetup("join");
     for (int i = 0; i < all.size(); i += 2) {
+      MessageCipher cipher = cipherOf(all.get(i).httpBody());
       byte[] sealed = withoutHeader(all.get(i).httpBody());
       JsonObject response =
-          json(requireNonNull(token.cipher().openReply(all.get(i + 1).httpBody(), sealed)));
-      if (response.compact().contains(part)) {
-        return new Exchange(
-            all.get(i), json(requireNonNull(token.cipher().openRequest(sealed))), response);
+          json(requireNonNull(cipher.openReply(all.get(i + 1).httpBody(), sealed)));
+      JsonObject request = json(requireNonNull(cipher.openRequest(sealed)));
+      if ((request.compact() + response.compact()).contains(part)) {
+        return new Exchange(all.get(i), request, response);
       }
     }
-    throw new AssertionError("no response with " + part);
+    throw new AssertionError("no exchange with " + part);
   }
 
   /** Returns the response of the current code to a captured request. */
@@ -169,9 +209,20 @@ class FrozenJoinTest {
         new JoinEndpoint(
             () -> keys, (name, peers) -> Optional.empty(), clockOf(exchange.response()), LOG);
     endpoint.members(INVITER.name(), List.of(members));
+    endpoint.catalog(Catalog.of(List.of(members)));
     byte[] request = exchange.http().httpBody();
     byte[] response = requireNonNull(endpoint.respond(request, LOOPBACK));
-    return json(requireNonNull(token.cipher().openReply(response, withoutHeader(request))));
+    return json(requireNonNull(cipherOf(request).openReply(response, withoutHeader(request))));
+  }
+
+  /** Returns the captured keys, encrypted again, because each request has a new public key. */
+  private JsonObject handOver(JsonObject request) {
+    Exchange known = exchange("namesake");
+    byte[] sealed = sharedWith(request).request(keyringIn(known.response()));
+    return known
+        .response()
+        .with("public_key", known.request().required("public_key"))
+        .with("keyring", JsonValue.of(Base64.getEncoder().encodeToString(sealed)));
   }
 
   /** Starts the server that stands in for a released member, and returns a client for it. */
@@ -182,8 +233,7 @@ class FrozenJoinTest {
         "/join",
         request -> {
           byte[] response =
-              token
-                  .cipher()
+              cipherOf(request.body())
                   .answer(
                       withoutHeader(request.body()),
                       content -> {
@@ -196,19 +246,19 @@ class FrozenJoinTest {
     return new JoinClient(tokenFor(List.of(released.address())), clockOf(exchange.request()));
   }
 
-  private static byte[] keyringIn(JsonObject response) {
+  private byte[] keyringIn(JsonObject response) {
     return requireNonNull(
         sharedWith(response).openRequest(decode(response.required("keyring").asText())));
   }
 
   /** Returns the cipher between the frozen private key and the sender of a message. */
-  private static MessageCipher sharedWith(JsonObject message) {
+  private MessageCipher sharedWith(JsonObject message) {
     try {
       KeyFactory keys = KeyFactory.getInstance("X25519");
       KeyAgreement agreement = KeyAgreement.getInstance("X25519");
       agreement.init(
           keys.generatePrivate(
-              new PKCS8EncodedKeySpec(decode(FIFTH.readSetup("exchange-key.txt")))));
+              new PKCS8EncodedKeySpec(decode(release.readSetup("exchange-key.txt")))));
       byte[] other = decode(message.required("public_key").asText());
       var unused =
           agreement.doPhase(
@@ -223,8 +273,18 @@ class FrozenJoinTest {
     return Clock.fixed(Instant.ofEpochSecond(message.required("time").asLong()), ZoneOffset.UTC);
   }
 
-  private byte[] withoutHeader(byte[] request) {
-    assertThat(request).startsWith(token.header());
+  /** A request has the invitation's token, or one that a member has issued to itself. */
+  private MessageCipher cipherOf(byte[] request) {
+    ByteBuffer header = ByteBuffer.wrap(request);
+    if (header.getLong() != 0) {
+      assertThat(request).startsWith(token.header());
+      return token.cipher();
+    }
+    Instant expiry = Instant.ofEpochSecond(header.getLong());
+    return JoinToken.issue(keyring, /* clusterId= */ 0, expiry, List.of(), List.of()).cipher();
+  }
+
+  private static byte[] withoutHeader(byte[] request) {
     return Arrays.copyOfRange(request, JoinToken.HEADER_BYTES, request.length);
   }
 

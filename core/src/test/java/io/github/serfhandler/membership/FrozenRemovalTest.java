@@ -1,22 +1,30 @@
 package io.github.serfhandler.membership;
 
-import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.testing.Budgets;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testkit.FakeAgent;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sends and receives the user event with which released nodes remove a node. */
 @Timeout(60)
+@ParameterizedClass
+@EnumSource(value = FrozenMessages.class, from = "FIFTH")
 class FrozenRemovalTest {
-  private final Message frozen = FIFTH.find("node_remove", "event", "m5");
+  private final Message frozen;
+
+  FrozenRemovalTest(FrozenMessages release) {
+    frozen = release.find("node_remove", "event", "m5");
+  }
 
   private static SerfClient client(FakeAgent serf) {
     return SerfClient.open(SerfClientOptions.builder().address(serf.address()).build());

@@ -29,7 +29,9 @@ public enum FrozenMessages {
   /** The messages of commit 5fef9e2d. */
   FOURTH,
   /** The messages of commit 9a996c1f. */
-  FIFTH;
+  FIFTH,
+  /** The messages of commit d91557dc. */
+  SIXTH;
 
   /**
    * One captured message.
@@ -97,8 +99,13 @@ public enum FrozenMessages {
 
   /** Returns the Serf members with their tags. */
   public List<Member> members() {
+    return members("members.json");
+  }
+
+  /** Returns the Serf members in another file of the release. */
+  public List<Member> members(String file) {
     List<Member> members = new ArrayList<>();
-    for (JsonValue member : JsonValue.parse(read("members.json")).required("members").asArray()) {
+    for (JsonValue member : JsonValue.parse(read(file)).required("members").asArray()) {
       Map<String, String> tags = new TreeMap<>();
       member
           .required("tags")

@@ -2,30 +2,49 @@ package io.github.serfhandler.app.setup;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.Release;
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.NodeIdentity;
 import io.github.serfhandler.problem.Problem;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads and writes the files of {@code init} and {@code join} in {@code compat/setup}. */
+@ParameterizedClass
+@ValueSource(strings = {"fifth", "sixth"})
 class FrozenNodeFilesTest {
-  private static final Path FROZEN = Path.of("..", "compat", "setup", "fifth");
-  private static final long CLUSTER_ID = 0xfbccfb71daa18b85L;
+  private final Path frozen;
+  private final boolean isFifth;
+  private final long clusterId;
 
   @TempDir Path root;
   private boolean hasDockerGroup = true;
+
+  FrozenNodeFilesTest(String release) {
+    frozen = Path.of("..", "compat", "setup", release);
+    isFifth = release.equals("fifth");
+    clusterId = isFifth ? 0xfbccfb71daa18b85L : 0xa50e6b43432c9df1L;
+  }
 
   /** Copies the files that a command wrote, with their permissions. */
   private Machine machineAfter(String command) throws IOException {
@@ -40,13 +59,13 @@ class FrozenNodeFilesTest {
                   .programs()
                   .run(List.of(String.valueOf(hasDockerGroup || !argv.contains("getent"))));
             });
-    for (String line : Files.readAllLines(FROZEN.resolve(command + "/files.txt"))) {
+    for (String line : Files.readAllLines(frozen.resolve(command + "/files.txt"))) {
       String[] fields = line.split(" ", 3);
       Path copy = machine.path(fields[2]);
       Files.createDirectories(
           requireNonNull(copy.getParent()),
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
-      Files.copy(FROZEN.resolve(command + fields[2]), copy);
+      Files.copy(frozen.resolve(command + fields[2]), copy);
       Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString(fields[0].substring(1)));
     }
     return machine;
@@ -59,7 +78,14 @@ class FrozenNodeFilesTest {
     assertThat(node.setup())
         .contains(
             new NodeSetup(
-                CLUSTER_ID, /* isFounder= */ true, named("eth0"), "", List.of("shop", "blog"), ""));
+                clusterId,
+                /* isFounder= */ true,
+                isFifth
+                    ? named("eth0")
+                    : new AddressChoice("eth0", /* isAutomatic= */ true, last("192.0.2.1", 1)),
+                "",
+                List.of("shop", "blog"),
+                isFifth ? "" : "berlin"));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
         .contains(Path.of("/run/docker.sock"));
@@ -74,28 +100,52 @@ class FrozenNodeFilesTest {
     assertThat(new NodeInstaller(machine).setup())
         .contains(
             new NodeSetup(
-                CLUSTER_ID,
+                clusterId,
                 /* isFounder= */ false,
-                named("192.0.2.12"),
+                isFifth
+                    ? named("192.0.2.12")
+                    : new AddressChoice(
+                        "192.0.2.12", /* isAutomatic= */ false, last("192.0.2.12", 2)),
                 "second",
                 List.of("shop"),
-                ""));
+                isFifth ? "" : "paris"));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 
   @Test
   void readsTheAddressWithWhichANodeRejoins() throws IOException {
-    KnownNodes known =
-        KnownNodes.parse(JsonValue.parse(Files.readString(FROZEN.resolve("nodes.json"))));
+    KnownNodes known = KnownNodes.parse(saved("nodes.json"));
     assertThat(known.self()).isEqualTo("second");
     assertThat(known.nodes().values())
         .extracting(KnownNodes.Known::address)
         .containsExactly("192.0.2.1:7946");
+    if (!isFifth) {
+      assertThat(known.release("m1")).isEqualTo(Release.CURRENT);
+    }
+  }
+
+  @Test
+  void readsTheIdentityAndTheSecondaryAddresses() throws IOException {
+    assumeFalse(isFifth, "the sixth release added these files");
+    assertThat(NodeIdentity.parse(saved(NodeIdentity.FILE)))
+        .isEqualTo(
+            new NodeIdentity(
+                "second",
+                new InetSocketAddress("192.0.2.12", 7946),
+                Set.of("02:00:00:00:00:02"),
+                /* hasJoined= */ true,
+                Optional.empty()));
+    assertThat(NodeAddress.parse(saved(NodeAddress.FILE)))
+        .containsExactly(InetAddress.getByName("192.0.2.2"));
+  }
+
+  private JsonValue saved(String file) throws IOException {
+    return JsonValue.parse(Checksum.verify(Files.readAllBytes(frozen.resolve(file))));
   }
 
   @Test
   void leaveDeletesAllFilesExceptTheSettingsAndTheChoices() throws IOException {
-    assertThat(Files.readAllLines(FROZEN.resolve("init/files.txt")))
+    assertThat(Files.readAllLines(frozen.resolve("init/files.txt")))
         .map(line -> line.substring(line.indexOf('/')))
         .filteredOn(file -> !NodeFiles.DELETED_ON_LEAVE.contains(file))
         .containsExactlyInAnyOrder(NodeFiles.SETTINGS, NodeFiles.SETUP);
@@ -118,6 +168,7 @@ class FrozenNodeFilesTest {
 
   @Test
   void recoversADualStackMachineThatLostItsAddressBeforeTheUpgrade() throws Exception {
+    assumeTrue(isFifth, "later releases save the last address");
     Machine machine = machineAfter("init");
     edit(machine, NodeFiles.SERF_CONFIG, "\"interface\": \"eth0\"", "\"bind\": \"192.0.2.1:7946\"");
 
@@ -130,6 +181,9 @@ class FrozenNodeFilesTest {
   void keepsTheOperatorsOwnChanges() throws Exception {
     Machine machine = machineAfter("init");
     Files.writeString(machine.path("/etc/serf/site.json"), "{\"interface\": \"eth1\"}");
+    if (!isFifth) {
+      edit(machine, NodeFiles.SERF_UNIT_FILE, "Nice=-10\n", "");
+    }
     edit(machine, NodeFiles.SERF_UNIT_FILE, "RestartSec=2", "RestartSec=9\nNice=3");
     Optional<String> before = machine.read(NodeFiles.SERF_CONFIG);
 
@@ -167,6 +221,17 @@ class FrozenNodeFilesTest {
 
   private static AddressChoice named(String advertise) {
     return new AddressChoice(advertise, /* isAutomatic= */ false, Optional.empty());
+  }
+
+  private static Optional<NetworkInterfaces.Address> last(String ip, int machine)
+      throws IOException {
+    return Optional.of(
+        new NetworkInterfaces.Address(
+            "eth0",
+            "02:00:00:00:00:0" + machine,
+            InetAddress.getByName(ip),
+            24,
+            /* isStable= */ true));
   }
 
   private static Optional<Problem> prepare(Machine machine, String addresses) throws Exception {

@@ -6,6 +6,7 @@ import io.github.serfhandler.app.LiveFiles;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -45,7 +46,9 @@ final class OldNode implements AutoCloseable {
    * @param version the name of an archive, without its extension
    * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code
    *     fourth}, {@code r1} or {@code r3}, which have the service records of other nodes; or, since
-   *     {@code fifth}, {@code r4}, which has containers and whose daemon was killed
+   *     {@code fifth}, {@code r4}, which has containers and whose daemon was killed; or, since
+   *     {@code sixth}, {@code r5}, which prefers its zone and has lost most nodes, or {@code r7},
+   *     which is a clone
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -63,14 +66,22 @@ final class OldNode implements AutoCloseable {
     String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     String now = String.valueOf(System.currentTimeMillis());
     for (Path file : LiveFiles.below(folder, all -> true)) {
+      if (file.toString().contains("/.serf-handler/history/")) {
+        continue; // Each line has a checksum, and the paths in it are only text.
+      }
       String old = Files.readString(file, StandardCharsets.ISO_8859_1);
       String text = old.replace(OLD_FOLDER, folder.toString());
       if (file.toString().endsWith(".yml")) {
         text = text.replaceAll("127[.]0[.]0[.][0-9]+:", serf.address().getHostString() + ":");
       } else if (file.endsWith("guard")) {
         text = text.replaceAll(TIMES, now); // The guard keeps instances for only a day.
-        // Use the current boot ID, because announced states are discarded after a reboot.
+      } else if (file.endsWith("out-of-memory.json")) {
+        text = text.replaceAll(TIMES, now); // The problem is shown for only ten minutes.
+      } else if (file.endsWith("reachability.json")) {
+        // The results expire after two minutes.
+        text = text.replaceAll("(?<=\"time\": \")[^\"]*", Instant.now().toString());
       } else if (file.endsWith("checks.json")) {
+        // Use the current boot ID, because announced states are discarded after a reboot.
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
       } else if (file.startsWith(file(".serf-handler/ttl-checks"))) {
         text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
@@ -78,10 +89,31 @@ final class OldNode implements AutoCloseable {
         Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
       }
       if (!text.equals(old)) {
-        Path unused = Files.writeString(file, text, StandardCharsets.ISO_8859_1);
+        replace(file, text.getBytes(StandardCharsets.ISO_8859_1));
       }
     }
     serf.members(members(folder.resolve("expected/" + name + "-members.json"), name));
+  }
+
+  /** Replaces the content of a file. A checksum is verified first, and then renewed. */
+  private static void replace(Path file, byte[] content) throws IOException {
+    byte[] unused =
+        Checksum.verify(summed(Files.readString(file)).getBytes(StandardCharsets.UTF_8));
+    String text = new String(content, StandardCharsets.UTF_8);
+    String summed = summed(text);
+    Files.writeString(file, Checksum.add(summed) + text.substring(summed.length()));
+  }
+
+  /** Returns the lines up to the one that ends with a checksum; empty if there is none. */
+  private static String summed(String text) {
+    StringBuilder lines = new StringBuilder();
+    for (String line : text.split("(?<=\n)", -1)) {
+      lines.append(line);
+      if (Checksum.isIn(line)) {
+        return lines.toString();
+      }
+    }
+    return "";
   }
 
   /**

@@ -6,6 +6,7 @@ import io.github.serfhandler.app.LiveFiles;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
@@ -28,16 +29,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UpgradeIT {
   /**
    * The expected warnings: about edited or missing files, about a staged version whose publisher
-   * has exited and, because the data was moved, about addresses and services that are not running.
+   * has exited, about the instances of failed nodes and, because the data was moved, about
+   * addresses and services that are not running.
    */
   private static final String EXPECTED =
-      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|logs/docker.sock|other nodes cannot reach the peer port|reaches 0 of|reaches . of .*connection refused).*";
+      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|logs/docker.sock|takes unreachable instances out of rotation|other nodes cannot reach the peer port|reaches 0 of|reaches . of .*connection refused).*";
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth"})
+  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth"})
   void readsWhatIsStoredWithoutAnAgent(String version) throws IOException {
     for (String name : List.of("n1", "s1")) {
       try (OldNode node = new OldNode(programs, temp.resolve(name), version, name)) {
@@ -57,7 +59,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth"})
+  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth"})
   void continuesWhatTheOldAgentsDid(String version) throws IOException {
     try (OldNode signed = new OldNode(programs, temp.resolve("s1"), version, "s1");
         OldNode node = new OldNode(programs, temp.resolve("n1"), version, "n1")) {
@@ -106,7 +108,7 @@ class UpgradeIT {
    * records.
    */
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth"})
   void keepsRecordsAndCheckStates(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       Path expected = node.beside("expected/r1-services.json");
@@ -135,7 +137,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth"})
   void keepsAFailedNodeCheckAndNodeMaintenance(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r3")) {
       PackagedProgram agent = restart(node);
@@ -147,7 +149,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth"})
   void keepsAuthorsMessagesAndArchivedDeletions(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       String history = node.run("config", "history", "shop", "db", "--format=json");
@@ -162,7 +164,7 @@ class UpgradeIT {
 
   /** Docker is not running, so the containers are known only from the saved registrations. */
   @ParameterizedTest
-  @ValueSource(strings = "fifth")
+  @ValueSource(strings = {"fifth", "sixth"})
   void keepsTheJournalTtlReportsAndContainersAfterACrash(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r4")) {
       Path registrations = node.file(".serf-handler/registrations.json");
@@ -192,7 +194,7 @@ class UpgradeIT {
 
   /** Scripts read tables by position, so a new column must be the last. */
   @ParameterizedTest
-  @ValueSource(strings = "fifth")
+  @ValueSource(strings = {"fifth", "sixth"})
   void keepsTheOrderOfColumns(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       PackagedProgram agent = restart(node);
@@ -212,23 +214,115 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "fifth")
+  @ValueSource(strings = {"fifth", "sixth"})
   void writesTheSameBackup(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r4")) {
       assertContains(node.run("config", "export"), node.beside("expected/r4-backup.json"));
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = "sixth")
+  void readsAndContinuesTheHistory(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r5")) {
+      List<JsonValue> printed = parsed(Files.readString(node.beside("expected/r5-changes.json")));
+      // The last entry is not stored. It says that the daemon is not running.
+      List<JsonValue> stored = printed.subList(0, printed.size() - 1);
+      assertThat(stored)
+          .extracting(change -> change.required("kind").asText())
+          .contains(
+              "joined", "failed", "left", "health", "tags", "config", "file", "agent", "problem",
+              "solved", "rollout", "guard", "zone");
+      assertHistoryStartsWith(node, stored);
+
+      PackagedProgram agent = node.startAgent().awaitErr("HTTP API listening");
+      assertNothingWasReported(agent, node);
+
+      assertHistoryStartsWith(node, stored);
+      assertThat(parsed(node.run("history", "--format=json"))).hasSizeGreaterThan(printed.size());
+    }
+  }
+
+  private static void assertHistoryStartsWith(OldNode node, List<JsonValue> stored) {
+    Run history = node.runWithAnyStatus("history", "--format=json");
+    assertThat(history.err()).as("the warnings about damaged lines").isEmpty();
+    assertRows(parsed(history.out()).subList(0, stored.size()), stored);
+  }
+
+  /** The node prefers Berlin, where the mass-loss guard retains only unreachable web instances. */
+  @ParameterizedTest
+  @ValueSource(strings = "sixth")
+  void keepsZonesAndUnreachableInstances(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r5")) {
+      Path services = node.file("services.json");
+      Files.delete(services);
+      String unused = node.run("members");
+      assertThat(services).hasSameTextualContentAs(node.beside("expected/r5-rotation.json"));
+      assertContains(
+          node.run("services", "--format=json"), node.beside("expected/r5-services.json"));
+      for (String table : List.of("services", "nodes")) {
+        String before = Files.readString(node.beside("expected/r5-" + table + ".txt"));
+        assertThat(header(node.runWithAnyStatus(table).out())).startsWith(header(before));
+      }
+      assertThat(node.runWithAnyStatus("nodes").out()).containsPattern("r6 .* paris");
+      assertThat(node.putAside()).isEmpty();
+
+      Files.delete(node.file(".serf-handler/reachability.json"));
+      assertThat(node.run("services"))
+          .as("without the saved results")
+          .containsPattern("z1 .* retained");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "sixth")
+  void keepsTheReasonsOfDrainsAndTheOptionsForHaproxy(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r5")) {
+      Files.delete(node.beside("r5-haproxy.cfg"));
+      PackagedProgram agent = restart(node, "cache");
+
+      assertChecks(node, "r5");
+      assertThat(node.run("services"))
+          .containsPattern("worker +r5 .* by root: new disks")
+          .containsPattern("queue +r6 .* by root: kernel update");
+      awaitText(node.beside("r5-haproxy.cfg"), "uri /health", "127.0.0.16:8080 weight 30");
+      assertNothingWasReported(agent, node);
+    }
+  }
+
+  /** The original is not running, so only the saved identity shows that the node is a clone. */
+  @ParameterizedTest
+  @ValueSource(strings = "sixth")
+  void remembersACloneADamagedFileAndAnExhaustedHeap(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r7")) {
+      Path problems = node.file(".serf-handler/problems.json");
+      Files.delete(problems);
+      PackagedProgram agent = node.startAgent();
+
+      awaitText(
+          problems,
+          "two machines have the node name r6",
+          "damaged state files: pending-commands.json",
+          "ran out of memory");
+      assertThat(agent.terminate()).isZero();
+      assertThat(node.putAside()).isEmpty();
+    }
+  }
+
+  private static PackagedProgram restart(OldNode node) throws IOException {
+    return restart(node, "other-service-10");
+  }
+
   /**
    * Starts the daemon and waits until it has replaced the services and checks that the old daemon
    * wrote.
    */
-  private static PackagedProgram restart(OldNode node) throws IOException {
+  private static PackagedProgram restart(OldNode node, String service) throws IOException {
     Path checks = node.file(".serf-handler/checks.json");
     assertThat(checks).content().contains("\"stopped\"");
     Files.delete(node.file("services.json"));
     PackagedProgram agent = node.startAgent();
-    awaitText(node.file("services.json"), "other-service-10");
+    awaitText(node.file("services.json"), service);
     Waiting.until(
         "the check states of the new agent",
         () -> assertThat(checks).content().doesNotContain("\"stopped\""));
@@ -281,18 +375,28 @@ class UpgradeIT {
    */
   private static void assertServices(List<JsonValue> now, OldNode node) throws IOException {
     for (JsonValue before : parsed(Files.readString(node.beside("expected/n1-services.json")))) {
-      // The reason is text for humans and may change.
-      JsonObject row = before.asObject().without("reason");
-      assertThat(now)
-          .anySatisfy(
-              each -> assertThat(each.asObject().members()).containsAllEntriesOf(row.members()));
+      assertThat(now).anySatisfy(row -> assertService(row, before));
+    }
+  }
+
+  /** Compares a row of {@code services}, or one of its instances. Additional fields are allowed. */
+  private static void assertService(JsonValue now, JsonValue before) {
+    // The reason is text for humans and may change.
+    assertThat(now.asObject().members())
+        .containsAllEntriesOf(before.asObject().without("reason").without("instances").members());
+    for (JsonValue instance :
+        before.member("instances").map(all -> all.asArray().elements()).orElse(List.of())) {
+      assertThat(now.required("instances").asArray().elements())
+          .anySatisfy(one -> assertService(one, instance));
     }
   }
 
   /** Compares JSON output with what the old release printed. Additional fields are allowed. */
   private static void assertContains(String json, Path expected) throws IOException {
-    List<JsonValue> now = parsed(json);
-    List<JsonValue> before = parsed(Files.readString(expected));
+    assertRows(parsed(json), parsed(Files.readString(expected)));
+  }
+
+  private static void assertRows(List<JsonValue> now, List<JsonValue> before) {
     assertThat(now).hasSameSizeAs(before);
     for (int i = 0; i < before.size(); i++) {
       JsonObject row = now.get(i).asObject();

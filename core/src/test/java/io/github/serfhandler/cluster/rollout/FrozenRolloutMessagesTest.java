@@ -1,9 +1,11 @@
 package io.github.serfhandler.cluster.rollout;
 
 import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
+import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RolloutProgress;
@@ -43,7 +45,7 @@ class FrozenRolloutMessagesTest {
   void writesTheSameMessages() {
     for (Message frozen : release.all(BatchQuery.NAME, "query")) {
       BatchQuery.Signed signed = BatchQuery.parse(frozen.bytes());
-      assertThat(signed.query().payload(signed.signature()))
+      assertThat(signed.query().payload(signed.signature(), signed.note()))
           .asString(UTF_8)
           .isEqualTo(frozen.text());
     }
@@ -74,6 +76,13 @@ class FrozenRolloutMessagesTest {
     assertThat(query("\"+\"").parts())
         .extracting(part -> part.key().name())
         .containsExactly("set-a", "set-b");
+  }
+
+  @Test
+  void readsTheAuthorAndTheMessage() {
+    assertThat(BatchQuery.parse(release.find(BatchQuery.NAME, "query", "\"n\":1").bytes()).note())
+        .isEqualTo(
+            release.compareTo(SIXTH) < 0 ? Authorship.UNKNOWN : new Authorship("root@m1", "more"));
   }
 
   @Test

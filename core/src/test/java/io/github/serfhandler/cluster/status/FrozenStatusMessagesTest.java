@@ -1,10 +1,13 @@
 package io.github.serfhandler.cluster.status;
 
+import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
 import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
+import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
@@ -13,6 +16,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ReleaseProbe;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
@@ -104,12 +108,16 @@ class FrozenStatusMessagesTest {
             tuple("shop/new:8084", true, true));
     assertThat(instance("web").source().weight()).isEqualTo(50);
     assertThat(instance("web").source().check()).isEqualTo("/missing");
+    assertThat(node.zone()).isEqualTo(release.compareTo(SIXTH) < 0 ? "" : "paris");
   }
 
   @Test
   void readsAndWritesTheStatusOfNodes() {
     List<NodeStatus> all = new ArrayList<>();
     for (Message frozen : release.all(NodeStatus.QUERY, "response")) {
+      if (frozen.text().contains("\"keyring\":")) {
+        continue; // See FrozenMembershipTest.
+      }
       NodeStatus status = NodeStatus.parse(frozen.bytes());
       // An unknown severity, kind or command of a remedy would be replaced.
       assertThat(status.payload()).asString(UTF_8).isEqualTo(frozen.text());
@@ -211,6 +219,7 @@ class FrozenStatusMessagesTest {
         .allMatch(
             frozen ->
                 frozen.text().equals(ResponseToken.OK)
+                    || frozen.text().equals(ReleaseProbe.RESPONSE)
                     || ResponseToken.NOT_YET.read(frozen.text()).isPresent());
 
     DrainAckQuery drain =
@@ -228,7 +237,7 @@ class FrozenStatusMessagesTest {
             ConsumerVerdict.failure(
                 instance("closed"), uses, Map.of("m1", notYet("shop/closed at"))))
         .contains("connection refused");
-    if (release == FOURTH) { // Only its messages have this sentence.
+    if (release != FIFTH) { // Its messages lack this sentence.
       assertThat(ConsumerVerdict.failure(instance("web"), uses, Map.of("m1", notYet("shop/web: "))))
           .contains("status 404");
     }
@@ -246,6 +255,7 @@ class FrozenStatusMessagesTest {
     "check failed, false"
   })
   void decidesByTheReasonWhetherAnOutageIsPlanned(String part, boolean isPlanned) {
+    assumeFalse(release == SIXTH && part.equals("works again"), "its capture lacks this sentence");
     assertThat(reason(part).isPlanned()).isEqualTo(isPlanned);
   }
 
@@ -259,7 +269,12 @@ class FrozenStatusMessagesTest {
   @Test
   void readsTheStartOfADrainFromItsReason() {
     Instant since =
-        Instant.parse(release == FOURTH ? "2026-12-26T13:48:28Z" : "2026-12-28T05:47:03Z");
+        Instant.parse(
+            switch (release) {
+              case FOURTH -> "2026-12-26T13:48:28Z";
+              case FIFTH -> "2026-12-28T05:47:03Z";
+              case SIXTH -> "2026-12-30T07:57:09Z";
+            });
     DownReasons reasons = reasons("m1", "by root");
     assertThat(
             ForgottenDrains.of(

@@ -41,7 +41,8 @@ class FrozenDigestsTest {
   void readsTheSenderAndTheFlags() {
     assertThat(digests())
         .allMatch(digest -> digest.product().equals("shop"))
-        .anyMatch(digest -> digest.node().equals("m2") && digest.hasStarted())
+        .anyMatch(digest -> digest.node().equals("m2"))
+        .anyMatch(Digest::hasStarted)
         .anyMatch(digest -> digest.orders().isPresent());
     if (release == FOURTH) { // Only its messages have these flags.
       assertThat(digests()).anyMatch(Digest::ofOrders).anyMatch(Digest::archives);

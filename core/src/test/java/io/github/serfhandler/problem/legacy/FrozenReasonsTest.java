@@ -53,6 +53,8 @@ class FrozenReasonsTest {
         .contains(
             Reason.since(Code.DRAINED, Instant.parse("2026-12-26T13:48:34Z"), "new disks"),
             Reason.since(Code.CHECK_FAILED, Instant.parse("2026-12-26T13:48:27Z"), "queue is full"),
+            Reason.since(
+                Code.DRAINED, Instant.parse("2026-12-30T07:57:15Z"), "by root: kernel update"),
             Reason.of(Code.SET_BY_HAND),
             Reason.of(Code.AWAITING_CHECK),
             Reason.of(Code.RETURNING));

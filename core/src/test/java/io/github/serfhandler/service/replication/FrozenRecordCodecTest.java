@@ -1,23 +1,36 @@
 package io.github.serfhandler.service.replication;
 
-import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.testing.FrozenMessages;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads and writes the service records of the fifth release, which added {@link CheckProfile}. */
+/**
+ * Reads and writes the service records of the releases since the fifth, which added {@link
+ * CheckProfile}.
+ */
+@ParameterizedClass
+@EnumSource(value = FrozenMessages.class, from = "FIFTH")
 class FrozenRecordCodecTest {
+  private final FrozenMessages release;
+
+  FrozenRecordCodecTest(FrozenMessages release) {
+    this.release = release;
+  }
+
   /** Returns the messages with a field that m1 received about a node. */
-  private static List<JsonObject> received(String node, String field) {
-    return FIFTH.all("node_record", "direct").stream()
+  private List<JsonObject> received(String node, String field) {
+    return release.all("node_record", "direct").stream()
         .filter(frozen -> frozen.node().equals("m1") && !frozen.text().startsWith("node_test "))
         .map(frozen -> RecordMessage.read(RecordMessage.text(frozen.bytes())))
         .filter(
@@ -26,7 +39,7 @@ class FrozenRecordCodecTest {
   }
 
   /** Returns each version of a node's record, and checks that each change is written alike. */
-  private static List<NodeRecord> versions(String node) {
+  private List<NodeRecord> versions(String node) {
     NodeRecord record =
         NodeRecord.parse(received(node, "record").get(0).required("record").asObject());
     List<NodeRecord> versions = new ArrayList<>(List.of(record));
@@ -45,7 +58,7 @@ class FrozenRecordCodecTest {
   void computesTheHashInTheTags(String node) {
     assertThat(versions(node))
         .extracting(NodeRecord::hash)
-        .contains(Catalog.of(FIFTH.members()).node(node).orElseThrow().tags().get(Node.RECORD));
+        .contains(Catalog.of(release.members()).node(node).orElseThrow().tags().get(Node.RECORD));
   }
 
   @Test

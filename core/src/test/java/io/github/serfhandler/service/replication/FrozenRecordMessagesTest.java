@@ -1,17 +1,25 @@
 package io.github.serfhandler.service.replication;
 
+import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.memberlist.SerfMessage;
@@ -26,10 +34,12 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
@@ -66,14 +76,35 @@ class FrozenRecordMessagesTest {
    * field.
    */
   private List<JsonObject> received(String node, String field) {
-    return release.all(DirectMessages.NAME, "direct").stream()
-        .filter(frozen -> frozen.node().equals("m1") && !frozen.text().startsWith("node_test "))
-        .map(frozen -> read(frozen.bytes()))
+    return receivedBy("m1")
         .filter(json -> json.member(field).isPresent())
         .filter(
             json ->
                 json.member("node").or(() -> json.member("by")).orElseThrow().asText().equals(node))
         .toList();
+  }
+
+  /** Returns the messages that a node received. */
+  private Stream<JsonObject> receivedBy(String node) {
+    return release.all(DirectMessages.NAME, "direct").stream()
+        .filter(frozen -> frozen.node().equals(node) && !frozen.text().startsWith("node_test "))
+        .map(frozen -> read(frozen.bytes()));
+  }
+
+  private static boolean isRecordOf(String node, JsonObject message) {
+    return message.member("record").isPresent() && message.required("node").asText().equals(node);
+  }
+
+  private JsonObject firstRequestTo(String node) {
+    return receivedBy(node)
+        .filter(json -> json.member("ask").isPresent())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** The sixth release added the field {@code format}, and the messages that depend on it. */
+  private boolean hasFormat() {
+    return release.compareTo(SIXTH) >= 0;
   }
 
   private NodeRecord firstRecord(String node) {
@@ -82,6 +113,10 @@ class FrozenRecordMessagesTest {
 
   /** Creates a {@code RecordExchange} for a node of the captured cluster. */
   private RecordExchange exchange(String self) {
+    return exchange(self, release.members());
+  }
+
+  private RecordExchange exchange(String self, List<Member> members) {
     RecordExchange.Sender sender =
         new RecordExchange.Sender() {
           @Override
@@ -109,7 +144,7 @@ class FrozenRecordMessagesTest {
             new FileStore(Clock.systemUTC(), notice -> {}), temp, System.getLogger("test"));
     RecordExchange exchange =
         new RecordExchange(sender, new HeardReleases(), records, files, now::get, new Random(1));
-    exchange.updateMembers(self, Catalog.of(release.members()));
+    exchange.updateMembers(self, Catalog.of(members));
     return exchange;
   }
 
@@ -173,8 +208,8 @@ class FrozenRecordMessagesTest {
               .filter(json -> json.required("ask").asText().equals("m1"))
               .findFirst()
               .orElseThrow();
-      assertThat(request.without("id").without("format"))
-          .isEqualTo(received("m2", "ask").get(0).without("id"));
+      assertThat((hasFormat() ? request : request.without("format")).without("id"))
+          .isEqualTo(firstRequestTo("m1").without("id").with("by", JsonValue.of("m2")));
 
       JsonValue id =
           sent.stream()
@@ -193,7 +228,11 @@ class FrozenRecordMessagesTest {
   @Test
   void sendsTheSameResponseToARequest() {
     records.put(firstRecord("m2"));
-    JsonObject response = received("m2", "record").get(0);
+    JsonObject response =
+        Stream.concat(receivedBy("m1"), receivedBy("m3"))
+            .filter(json -> json.member("id").isPresent() && isRecordOf("m2", json))
+            .findFirst()
+            .orElseThrow();
     try (RecordExchange exchange = exchange("m2")) {
       release.all(DirectMessages.NAME, "direct").stream()
           .filter(frozen -> frozen.node().equals("m2") && !frozen.text().startsWith("node_test "))
@@ -202,6 +241,104 @@ class FrozenRecordMessagesTest {
       work(exchange);
       assertThat(sent).contains(response);
     }
+  }
+
+  @Test
+  void acceptsARecordThatItsOwnerSendsUnasked() {
+    assumeTrue(hasFormat());
+    JsonObject offer =
+        receivedBy("m2").filter(json -> isRecordOf("m6", json)).findFirst().orElseThrow();
+    assertThat(offer.member("id")).isEmpty();
+    List<Member> members = release.members("members-at-the-end.json");
+    try (RecordExchange exchange = exchange("m2", members)) {
+      exchange.received(RecordMessage.write(offer));
+      exchange.updateMembers("m2", Catalog.of(members));
+      assertThat(records.get("m6").orElseThrow().json()).isEqualTo(offer.required("record"));
+    }
+  }
+
+  /** Returns the response in which the new node m7 received the records of all nodes. */
+  private JsonObject batchResponse() {
+    return receivedBy("m7")
+        .filter(json -> json.member("record").isPresent())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private Map<String, JsonValue> recordsIn(JsonObject response) {
+    Map<String, JsonValue> byNode = new HashMap<>();
+    byNode.put(response.required("node").asText(), response.required("record"));
+    response
+        .required("others")
+        .asArray()
+        .forEach(one -> byNode.put(one.required("node").asText(), one));
+    return byNode;
+  }
+
+  @Test
+  void sendsTheSameResponseToARequestForSeveralRecords() {
+    assumeTrue(hasFormat());
+    JsonObject response = batchResponse();
+    String owner = response.required("node").asText();
+    recordsIn(response).values().forEach(one -> records.put(NodeRecord.parse(one.asObject())));
+    try (RecordExchange exchange = exchange(owner, release.members("members-at-the-end.json"))) {
+      receivedBy(owner)
+          .filter(json -> json.member("id").equals(response.member("id")))
+          .forEach(request -> exchange.received(RecordMessage.write(request)));
+      work(exchange);
+      assertThat(sent).contains(response);
+    }
+  }
+
+  @Test
+  void requestsSeveralRecordsAtOnce() {
+    assumeTrue(hasFormat());
+    JsonObject response = batchResponse();
+    Map<String, JsonValue> frozen = recordsIn(response);
+    try (RecordExchange exchange = exchange("m7", release.members("members-at-the-end.json"))) {
+      work(exchange);
+      assertThat(sent).hasSize(1);
+      JsonObject request = sent.get(0);
+      assertThat(receivedBy(response.required("node").asText()))
+          .filteredOn(json -> json.member("id").equals(response.member("id")))
+          .singleElement()
+          .satisfies(
+              json -> assertThat(json.members()).containsOnlyKeys(request.members().keySet()));
+
+      // The request may go to another owner than in the capture.
+      String owner = request.required("ask").asText();
+      List<JsonValue> others =
+          request.required("others").asArray().elements().stream()
+              .map(name -> requireNonNull(frozen.get(name.asText())))
+              .toList();
+      exchange.received(
+          RecordMessage.write(
+              response
+                  .with("id", request.required("id"))
+                  .with("node", JsonValue.of(owner))
+                  .with("record", requireNonNull(frozen.get(owner)))
+                  .with("others", JsonArray.of(others))));
+
+      assertThat(records.all())
+          .extracting(NodeRecord::node)
+          .containsExactlyInAnyOrder("m1", "m2", "m3", "m6");
+    }
+  }
+
+  @Test
+  void readsTheWeightAndTheHaproxyCheckOfADefinition() {
+    assumeTrue(hasFormat());
+    records.put(NodeRecord.parse(requireNonNull(recordsIn(batchResponse()).get("m2")).asObject()));
+    Catalog catalog = records.apply(Catalog.of(release.members("members-at-the-end.json")));
+    assertThat(
+            new CatalogMetadata(PublishedMetadata.NONE)
+                .apply(catalog)
+                .node("m2")
+                .orElseThrow()
+                .services())
+        .extracting(
+            ServiceRegistration::service, ServiceRegistration::weight, ServiceRegistration::check)
+        .contains(tuple("closed", 30, "tcp"));
   }
 
   @Test
