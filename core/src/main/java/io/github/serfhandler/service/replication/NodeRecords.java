@@ -334,7 +334,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   /** Restores the result of {@link #confirmed} of a process that has only just stopped. */
   synchronized void confirm(Collection<String> nodes) {
-    nodes.stream().map(copies::get).filter(Objects::nonNull).forEach(copy -> copy.age.confirm());
+    for (String node : nodes) {
+      Copy copy = copies.get(node);
+      if (copy != null) {
+        copy.age.confirm();
+      }
+    }
   }
 
   /** Notes that the copies are from before a reboot of this machine, and maybe of others. */
