@@ -138,15 +138,15 @@ public final class MassLossGuard {
     Pass pass =
         new Pass(
             catalog, current, subscription, own, isOneShot, time.truncatedTo(ChronoUnit.MILLIS));
+    Map<String, Set<String>> withLosses = new HashMap<>();
+    for (Loss loss : state.losses()) {
+      withLosses.computeIfAbsent(loss.product(), name -> new HashSet<>()).add(loss.service());
+    }
     for (String product : current.products().keySet()) {
       Set<String> services = new TreeSet<>(current.services(product).keySet());
       services.addAll(catalog.services(product));
       services.addAll(state.alive().services(product).keySet());
-      for (Loss loss : state.losses()) {
-        if (loss.product().equals(product)) {
-          services.add(loss.service());
-        }
-      }
+      services.addAll(withLosses.getOrDefault(product, Set.of()));
       for (String service : services) {
         if (subscription.sees(product, service)) {
           pass.queueIfChanged(product, service);
@@ -269,6 +269,13 @@ public final class MassLossGuard {
     final List<RetainedInstance> added = new ArrayList<>();
     final List<RetainedInstance> retained = new ArrayList<>();
 
+    /** The instances that joined before this pass, by service. */
+    final Map<String, Set<Instance>> joinedEarlier = new HashMap<>();
+
+    // What has been found out about a node, so that its services are examined once per pass.
+    final Map<String, Set<Instance>> described = new HashMap<>();
+    final Map<String, Boolean> hasNewService = new HashMap<>();
+
     /** The known losses by service. */
     final Map<String, Map<Instance, Loss>> known = new HashMap<>();
 
@@ -306,6 +313,9 @@ public final class MassLossGuard {
             && !now.isAfter(join.at().plus(settings.window()))
             && state.alive().has(join.product(), join.service(), join.instance())) {
           joins.add(join);
+          joinedEarlier
+              .computeIfAbsent(join.product() + "/" + join.service(), service -> new HashSet<>())
+              .add(join.instance());
         }
       }
     }
@@ -449,12 +459,9 @@ public final class MassLossGuard {
       }
       List<Instance> gone = difference(one.before(), one.alive());
       if (!gone.isEmpty()) {
-        Set<Instance> joined = new HashSet<>();
-        for (Join join : joins) {
-          if (join.product().equals(one.product()) && join.service().equals(one.service())) {
-            joined.add(join.instance());
-          }
-        }
+        Set<Instance> joined =
+            new HashSet<>(
+                joinedEarlier.getOrDefault(one.product() + "/" + one.service(), Set.of()));
         joined.retainAll(new HashSet<>(one.before()));
         List<Instance> down = state.alive().down(one.product(), one.service());
         for (Instance instance : gone) {
@@ -508,15 +515,19 @@ public final class MassLossGuard {
         return node.name().equals(own.node())
                 || (node.removesServicesExplicitly() && !awaitsRecord)
                 || hasLostPort
-                || announcesNewService(node)
+                || hasNewService.computeIfAbsent(node.name(), name -> announcesNewService(node))
             ? Optional.empty()
             : Optional.of(last == Cause.LEFT ? Cause.LEFT : Cause.UNTAGGED);
       }
       return last == null || !last.isOutOfSight() ? Optional.of(Cause.LEFT) : Optional.empty();
     }
 
-    private static boolean describes(Node node, Instance instance) {
-      return node.services().stream().anyMatch(one -> node.instance(one).equals(instance));
+    private boolean describes(Node node, Instance instance) {
+      return described
+          .computeIfAbsent(
+              node.name(),
+              name -> new HashSet<>(node.services().stream().map(node::instance).toList()))
+          .contains(instance);
     }
 
     /** Returns whether a node has a service that it did not have before. */

@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.MassLossGuard;
 import io.github.serfhandler.catalog.MassLossGuard.Own;
 import io.github.serfhandler.catalog.NameRules;
@@ -265,7 +266,8 @@ public final class Discovery {
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
     // The guard's state file does not store the data that applications registered.
     if (!view.retained().isEmpty()) {
-      view = view.with(one -> withRecordedMetadata(sources.ofLost().apply(one), catalog));
+      Map<List<?>, InstanceMetadata> recorded = recordedOnFailedNodes(catalog);
+      view = view.with(one -> withRecordedMetadata(sources.ofLost().apply(one), recorded));
     }
     Map<String, Node> lost = new HashMap<>();
     for (RetainedInstance one : view.retained()) {
@@ -331,22 +333,27 @@ public final class Discovery {
     return !distances.equals(before);
   }
 
-  /** Returns an instance of a failed node with the metadata in that node's last service record. */
-  private static Instance withRecordedMetadata(Instance instance, Catalog catalog) {
-    Node node = catalog.node(instance.node()).orElse(null);
-    if (node == null || node.status() != MemberStatus.FAILED || !node.isRecorded()) {
-      return instance;
-    }
-    ServiceRegistration source = instance.source();
-    for (ServiceRegistration one : node.services()) {
-      if (one.service().equals(source.service())
-          && one.product().equals(source.product())
-          && node.instance(one).equals(instance)) {
-        return new Instance(
-            node.name(), instance.addr(), instance.port(), source.with(one.metadata()));
+  /** Returns the metadata in the last records of failed nodes, by product, service and instance. */
+  private static Map<List<?>, InstanceMetadata> recordedOnFailedNodes(Catalog catalog) {
+    Map<List<?>, InstanceMetadata> recorded = new HashMap<>();
+    for (Node node : catalog.nodes()) {
+      if (node.status() == MemberStatus.FAILED && node.isRecorded()) {
+        for (ServiceRegistration one : node.services()) {
+          recorded.putIfAbsent(
+              List.of(one.product(), one.service(), node.instance(one)), one.metadata());
+        }
       }
     }
-    return instance;
+    return recorded;
+  }
+
+  private static Instance withRecordedMetadata(
+      Instance instance, Map<List<?>, InstanceMetadata> recorded) {
+    ServiceRegistration source = instance.source();
+    InstanceMetadata metadata = recorded.get(List.of(source.product(), source.service(), instance));
+    return metadata == null
+        ? instance
+        : new Instance(instance.node(), instance.addr(), instance.port(), source.with(metadata));
   }
 
   /**

@@ -44,6 +44,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -286,6 +287,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     long now = nanoTime.getAsLong();
     Set<String> stopped = new HashSet<>();
     List<Unreached> unreached = new ArrayList<>();
+    Map<String, List<RunningServer>> byBackend =
+        actual.stream().collect(Collectors.groupingBy(RunningServer::backend));
     for (Backend backend : desired) {
       Map<String, String> nodes = new HashMap<>();
       backend.servers().stream()
@@ -295,9 +298,9 @@ public final class HaproxyUpdater implements LiveUpdate {
           .forEach(server -> nodes.put(server.endpoint(), server.instance().node()));
       SortedMap<String, Reason> reasons = new TreeMap<>();
       SortedMap<String, Reason> rejections = new TreeMap<>();
-      for (RunningServer server : actual) {
+      for (RunningServer server : byBackend.getOrDefault(backend.name(), List.of())) {
         String node = nodes.get(server.endpoint());
-        if (node == null || !server.backend().equals(backend.name()) || server.isOutOfRotation()) {
+        if (node == null || server.isOutOfRotation()) {
           continue;
         }
         String check = checks.getOrDefault(server.path(), "");

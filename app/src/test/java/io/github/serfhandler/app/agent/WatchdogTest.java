@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +32,7 @@ class WatchdogTest {
           end.await();
           return WorkerThread.NEVER;
         };
-    worker.start("watched", watchdog.watch("watched", task), new RecordingLog());
+    worker.start("watched", watchdog.watch("watched", task), Daemon.LOG);
     begun.await();
   }
 

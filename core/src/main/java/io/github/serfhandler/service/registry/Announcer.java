@@ -55,6 +55,13 @@ final class Announcer {
    */
   private static final long METADATA_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /**
+   * The pause between urgent updates of the service record on a large node, as a multiple of their
+   * duration. Without it, each of many simultaneous failures would cause a pass over all services,
+   * and the other checks would wait for the lock.
+   */
+  private static final int URGENT_PAUSE_FACTOR = 4;
+
   private final Registrations registrations;
   private final Drains drains;
   private final AnnouncedTags tags;
@@ -71,6 +78,9 @@ final class Announcer {
 
   /** Whether the next update of the service record must not be postponed. */
   private boolean isUrgent;
+
+  /** The earliest time of the next urgent update. */
+  private long nextUrgent;
 
   /** The hash of the last service record. */
   private String recordHash = "";
@@ -103,6 +113,7 @@ final class Announcer {
     this.tags = tags;
 
     this.nanoTime = nanoTime;
+    this.nextUrgent = nanoTime.getAsLong();
     this.recordPasses = new PassLimiter(nanoTime);
     this.failOpen = new FailOpenPolicy(registrations);
   }
@@ -287,17 +298,21 @@ final class Announcer {
     if (record == null || !record.exists() || !isPlanned || isCurrent) {
       return 0;
     }
-    long wait = isUrgent ? 0 : recordPasses.remaining();
+    long wait = isUrgent ? nextUrgent - now : recordPasses.remaining();
     if (wait > 0) {
       return wait;
     }
-    isUrgent = false;
     recordPasses.begin();
     recordedAt = now;
     StateReport report = report();
     String hash = update(record, report, plan, states(report));
     hasRecordChanged |= !hash.equals(recordHash);
     recordHash = hash;
+    if (isUrgent && registrations.index().size() >= PassLimiter.MIN_SERVICES) {
+      long end = nanoTime.getAsLong();
+      nextUrgent = end + URGENT_PAUSE_FACTOR * (end - now);
+    }
+    isUrgent = false;
     if (recordPasses.remaining() == 0) { // Urgent updates must not add up to a long delay.
       recordPasses.end(registrations.index().size());
     }

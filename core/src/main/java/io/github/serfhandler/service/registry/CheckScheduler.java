@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -305,7 +306,7 @@ final class CheckScheduler {
    * @param drained the IDs of the drained services
    * @return whether the state of the service has changed
    */
-  boolean start(Registration service, Set<String> drained, List<CheckTracker> due) {
+  boolean start(Registration service, Predicate<String> drained, List<CheckTracker> due) {
     long now = nanoTime.getAsLong();
     boolean isChanged = false;
     boolean hasExpired = false;
@@ -330,10 +331,10 @@ final class CheckScheduler {
     return isChanged;
   }
 
-  private boolean updateAlias(Registration service, CheckTracker alias, Set<String> drained) {
+  private boolean updateAlias(Registration service, CheckTracker alias, Predicate<String> drained) {
     String id = alias.spec.target().get(0);
     Registration other = services.find(id);
-    if (drained.contains(id) || (other != null && other.checks.isRestarting())) {
+    if (drained.test(id) || (other != null && other.checks.isRestarting())) {
       service.checks.expectRestart();
     }
     CheckResult result = aliasedResult(alias, drained, new HashSet<>(Set.of(service.id())));
@@ -342,12 +343,13 @@ final class CheckScheduler {
   }
 
   /** Returns the worst check result of the aliased service. Each service is visited only once. */
-  private CheckResult aliasedResult(CheckTracker alias, Set<String> drained, Set<String> seen) {
+  private CheckResult aliasedResult(
+      CheckTracker alias, Predicate<String> drained, Set<String> seen) {
     String id = alias.spec.target().get(0);
     Registration other = services.find(id);
     if (other == null) {
       return CheckResult.of(HealthStatus.CRITICAL, "this node has no service with the ID " + id);
-    } else if (drained.contains(id)) {
+    } else if (drained.test(id)) {
       return CheckResult.of(HealthStatus.CRITICAL, id + " is drained");
     }
     CheckResult worst =

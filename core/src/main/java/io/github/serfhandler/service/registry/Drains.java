@@ -224,8 +224,14 @@ final class Drains implements RegistryWriter.Part {
     return drain != null && drain.owner().equals(Owner.OPERATOR);
   }
 
+  /** Returns whether the service with this ID exists and is drained. */
+  boolean isDrained(String id) {
+    Registration service = registrations.find(id);
+    return service != null && !service.isNode && of(service).isPresent();
+  }
+
   /** Returns the IDs of the drained services. */
-  Set<String> ids() {
+  private Set<String> ids() {
     return registrations.all().stream()
         .filter(one -> of(one).isPresent())
         .map(Registration::id)

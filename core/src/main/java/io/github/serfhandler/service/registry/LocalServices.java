@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -452,7 +454,7 @@ public final class LocalServices {
    * it there.
    */
   public synchronized void configure(List<LocalService> configured) {
-    List<Registration> before = registrations.checked();
+    Set<Registration> before = new HashSet<>(registrations.checked());
     registrations.configure(configured).forEach(tags::withdraw);
     announcer.newSettings(isAttached());
     for (Registration one : registrations.checked()) {
@@ -495,7 +497,9 @@ public final class LocalServices {
     boolean isChanged = false;
     CheckScheduler checks = registrations.checks;
     checks.makeUpForPause();
-    Set<String> drained = drains.ids();
+    // Only alias checks ask, so the drains of all services are not looked up for each check.
+    Drains current = drains;
+    Predicate<String> drained = current::isDrained;
     for (Registration one : registrations.checked()) {
       isChanged |= checks.start(one, drained, due);
       if (checks.removalIn(one) == 0) {

@@ -103,6 +103,39 @@ class LargeNodeTest {
   }
 
   @Test
+  void combinesFailuresThatFollowEachOtherClosely(@TempDir Path folder) {
+    LocalServices services =
+        new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI / 1000));
+    for (int port = 1; port <= PassLimiter.MIN_SERVICES; port++) {
+      services
+          .registrar()
+          .register(Services.web(port, Services.check("c" + port, CheckKind.TCP, "a:1")));
+    }
+    now.addAndGet(Duration.ofMinutes(1).toNanos());
+    List<CheckTracker> checks = services.start();
+    checks.forEach(check -> services.finish(check, CheckResult.of(HealthStatus.PASSING, "")));
+    try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
+      assertThat(services.next(new ServiceTags(Map.of("products", "shop"))).all()).isNotEmpty();
+      fail(services, checks.get(0));
+      assertThat(services.record()).isZero();
+      fail(services, checks.get(1));
+      long pause = services.record();
+      assertThat(record.all()).filteredOn(ServiceRegistration::down).hasSize(1);
+
+      now.addAndGet(pause);
+
+      assertThat(services.record()).isZero();
+      assertThat(record.all()).filteredOn(ServiceRegistration::down).hasSize(2);
+    }
+  }
+
+  private static void fail(LocalServices services, CheckTracker check) {
+    for (int i = 0; i < check.spec.fall(); i++) {
+      services.finish(check, CheckResult.of(HealthStatus.CRITICAL, "refused"));
+    }
+  }
+
+  @Test
   void theIndexAgreesWithAFullScanAfterEachChange() {
     RegistrationIndex index = new RegistrationIndex();
     Random random = new Random(1);

@@ -245,7 +245,7 @@ class FrozenRecordMessagesTest {
 
   @Test
   void acceptsARecordThatItsOwnerSendsUnasked() {
-    assumeTrue(hasFormat());
+    assumeTrue(hasFormat(), "the sixth release added this");
     JsonObject offer =
         receivedBy("m2").filter(json -> isRecordOf("m6", json)).findFirst().orElseThrow();
     assertThat(offer.member("id")).isEmpty();
@@ -277,7 +277,7 @@ class FrozenRecordMessagesTest {
 
   @Test
   void sendsTheSameResponseToARequestForSeveralRecords() {
-    assumeTrue(hasFormat());
+    assumeTrue(hasFormat(), "the sixth release added this");
     JsonObject response = batchResponse();
     String owner = response.required("node").asText();
     recordsIn(response).values().forEach(one -> records.put(NodeRecord.parse(one.asObject())));
@@ -292,7 +292,7 @@ class FrozenRecordMessagesTest {
 
   @Test
   void requestsSeveralRecordsAtOnce() {
-    assumeTrue(hasFormat());
+    assumeTrue(hasFormat(), "the sixth release added this");
     JsonObject response = batchResponse();
     Map<String, JsonValue> frozen = recordsIn(response);
     try (RecordExchange exchange = exchange("m7", release.members("members-at-the-end.json"))) {
@@ -327,7 +327,7 @@ class FrozenRecordMessagesTest {
 
   @Test
   void readsTheWeightAndTheHaproxyCheckOfADefinition() {
-    assumeTrue(hasFormat());
+    assumeTrue(hasFormat(), "the sixth release added this");
     records.put(NodeRecord.parse(requireNonNull(recordsIn(batchResponse()).get("m2")).asObject()));
     Catalog catalog = records.apply(Catalog.of(release.members("members-at-the-end.json")));
     assertThat(
