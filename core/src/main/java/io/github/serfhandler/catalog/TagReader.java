@@ -208,6 +208,9 @@ public final class TagReader {
   }
 
   private void readDown() {
+    if (!tags.containsKey("down") && !tags.containsKey("starting")) {
+      return;
+    }
     Map<ServiceRegistration, List<Integer>> positions = positionsByEntry();
     for (String entry : ServiceRegistration.entries(list("down"))) {
       ServiceRegistration named = entry("down", entry);
