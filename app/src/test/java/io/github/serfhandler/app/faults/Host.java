@@ -203,6 +203,11 @@ final class Host {
     }
   }
 
+  /** Returns the namespaces of the machine. */
+  Namespaces enclosure() {
+    return enclosure;
+  }
+
   /** Runs a shell script on the machine and asserts that it succeeds. */
   String run(String script, String... values) {
     return enclosure.run(script, values);

@@ -347,14 +347,14 @@ final class RoutineCluster implements AutoCloseable {
         expected.stream().map(web -> web.host().address() + ":" + port).toList();
     Waiting.until(
         "the servers in use",
-        () -> assertThat(inUse()).containsExactlyInAnyOrderElementsOf(endpoints));
+        () -> assertThat(inUse(balancer)).containsExactlyInAnyOrderElementsOf(endpoints));
   }
 
   /**
    * Returns the addresses of the servers that serf-handler has put in rotation. HAProxy's own
    * checks may have marked some of them as down.
    */
-  private List<String> inUse() throws IOException {
+  static List<String> inUse(Host balancer) throws IOException {
     UnixDomainSocketAddress socket =
         UnixDomainSocketAddress.of(balancer.folder().resolve("admin.sock"));
     try (SocketChannel channel = SocketChannel.open(socket)) {
