@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -64,6 +66,7 @@ final class SoakCluster implements AutoCloseable {
   private final HostNetwork network = new HostNetwork("east", "west");
   private final List<WebHost> webs = new ArrayList<>();
   private final List<Requests> clients = new ArrayList<>();
+  private final Map<Host, StallableDisk> disks = new HashMap<>();
   private final Path folder;
 
   SoakCluster(Path folder) {
@@ -99,16 +102,9 @@ final class SoakCluster implements AutoCloseable {
             home,
             JAR,
             flags.strip().split(" ", -1));
+    disks.put(host, new StallableDisk(host));
     String ignored =
-        host.run(
-            host.here(
-                """
-        mkdir FOLDER/disk
-        mount -t tmpfs -o size=64m,mode=755 none FOLDER/disk
-        umask 077
-        echo "$1" > FOLDER/disk/keyring.json
-        """),
-            KEYRING);
+        host.run(host.here("umask 077; echo \"$1\" >FOLDER/disk/keyring.json"), KEYRING);
     host.configureSerf(name, host.here("\"keyring_file\": \"FOLDER/disk/keyring.json\","));
     host.addTag("zone", zone);
     WebHost web = new WebHost(host);
@@ -146,6 +142,10 @@ final class SoakCluster implements AutoCloseable {
 
   List<Requests> clients() {
     return List.copyOf(clients);
+  }
+
+  StallableDisk disk(Host host) {
+    return disks.get(host);
   }
 
   /** Disconnects a machine before its programs die, so that no connection is reset. */
@@ -198,6 +198,7 @@ final class SoakCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    disks.values().forEach(StallableDisk::close);
     clients.forEach(Requests::close);
     hosts().forEach(Host::powerOff);
     network.close();

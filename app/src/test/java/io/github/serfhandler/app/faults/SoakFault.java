@@ -20,6 +20,7 @@ record SoakFault(String name, Runnable cause, Runnable repair, Predicate<Problem
     SUSPENDED_NODE,
     SUSPENDED_DAEMON,
     FULL_DISK,
+    STALLED_DISK,
     ISOLATED_NODE,
     PARTITION;
 
@@ -55,6 +56,12 @@ record SoakFault(String name, Runnable cause, Runnable repair, Predicate<Problem
               () -> host.run(host.here("! cat /dev/zero > FOLDER/disk/ballast")),
               () -> host.run(host.here("rm FOLDER/disk/ballast")),
               namesNode);
+      case STALLED_DISK ->
+          new SoakFault(
+              name,
+              cluster.disk(host)::stall,
+              cluster.disk(host)::resume,
+              namesNode.and(problem -> problem.code() == ProblemCode.DISK_STALLED));
       case ISOLATED_NODE -> new SoakFault(name, () -> host.drop(""), host::dropNothing, namesNode);
       case PARTITION ->
           new SoakFault(

@@ -113,8 +113,9 @@ class SoakIT {
     log("round " + round);
     List<WebHost> spared = shuffled(cluster.webs());
     List<SoakFault> faults = new ArrayList<>();
-    for (SoakFault.Type type :
-        shuffled(List.of(SoakFault.Type.values())).subList(0, FAULTS_PER_ROUND)) {
+    List<SoakFault.Type> types =
+        shuffled(List.of(SoakFault.Type.values())).subList(0, FAULTS_PER_ROUND);
+    for (SoakFault.Type type : types) {
       WebHost victim =
           spared.stream()
               .filter(web -> !type.endsDaemon() || !cluster.balancers().contains(web.host()))
@@ -134,15 +135,19 @@ class SoakIT {
             repair(fault);
           });
     }
+    List<CompletableFuture<Void>> faultsOnly = List.copyOf(scheduled);
     scheduleWrites(round);
     Host operator = spared.get(0).host();
     scheduleMaintenance(round, operator);
-    scheduled.forEach(CompletableFuture::join);
-    scheduled.clear();
+    // A command that needs a stalled disk ends only after the repair.
+    boolean blocksCommands = types.get(0) == SoakFault.Type.STALLED_DISK;
+    (blocksCommands ? faultsOnly : scheduled).forEach(CompletableFuture::join);
     await(
         "the report of " + lasting.name(),
         () -> assertThat(alarms(operator)).anyMatch(lasting.isReported()));
     repair(lasting);
+    scheduled.forEach(CompletableFuture::join);
+    scheduled.clear();
   }
 
   private void scheduleWrites(int round) {
