@@ -110,9 +110,9 @@ class ArchitectureTest {
                   .and(not(target(nameMatching("code|remedySeparator|commandStart")))));
 
   /**
-   * On the path of a failover, only the classes that save state use the JDK's file operations. All
-   * others would need the package {@code files}, in which {@code DiskAccess} checks the thread.
-   * {@code MemberPorts} reads only {@code /proc}.
+   * On the path of a failover, only the classes that keep state in files use the JDK's file
+   * operations. All others would need the package {@code files}, in which {@code DiskAccess} checks
+   * the thread. {@code MemberPorts} reads only {@code /proc}.
    */
   @ArchTest
   static final ArchRule THE_PATH_OF_A_FAILOVER_TOUCHES_NO_FILE_UNCHECKED =
@@ -128,7 +128,7 @@ class ArchitectureTest {
                   "service.registry",
                   "service.replication"))
           .and()
-          .haveNameNotMatching(".*\\.(DrainFile|SavedReports|RecordFiles|MemberPorts)")
+          .haveNameNotMatching(".*\\.(DrainFile|SavedReports|RecordFiles|SerfKey|MemberPorts)")
           .should()
           .accessTargetWhere(
               targetOwner(

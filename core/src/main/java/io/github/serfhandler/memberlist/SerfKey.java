@@ -8,6 +8,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -88,7 +89,7 @@ public final class SerfKey {
   public void migrate(FileStore store, Path confDir, Logger log) {
     Path path = confDir.resolve(StateFile.FOLDER).resolve(LEGACY_FILE);
     leftover = null;
-    if (!Files.exists(path)) {
+    if (!exists(path)) {
       return;
     }
     StateFile file = new StateFile(store, confDir, LEGACY_FILE, log);
@@ -100,7 +101,7 @@ public final class SerfKey {
       }
     }
     file.remove();
-    if (Files.exists(path)) {
+    if (exists(path)) {
       leftover = path;
     } else {
       log.log(
@@ -110,10 +111,15 @@ public final class SerfKey {
     }
   }
 
+  private static boolean exists(Path path) {
+    DiskAccess.check(path);
+    return Files.exists(path);
+  }
+
   /** Returns a warning while the key file of an earlier release still exists. */
   public List<Problem> problems() {
     Path path = leftover;
-    return path == null || !Files.exists(path)
+    return path == null || !exists(path)
         ? List.of()
         : List.of(
             Problem.warning(

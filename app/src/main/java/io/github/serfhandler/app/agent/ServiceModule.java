@@ -38,7 +38,7 @@ final class ServiceModule implements AgentModule {
     registry.lifecycle.add(Part.CHECKS, monitor::close);
     registry.listen(Stage.SERVICES, monitor);
     registry.report(context.timing().retryGrace(), monitor::problems);
-    registry.report(context.timing().retryGrace(), context.state().serfKey()::problems);
+    registry.reportFromDisk(context.timing().retryGrace(), context.state().serfKey()::problems);
     registry.metrics.add(monitor::collect);
     registry.statusFiles.put(
         ServiceMonitor.STATUS_FILE, () -> services.status(/* hasValues= */ true));

@@ -12,6 +12,7 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -164,11 +165,11 @@ class LocalServiceCommandsTest {
     LocalServices services = new LocalServices(Clock.systemUTC());
     services.open(Factories.store(notice -> {}), directory);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    services
-        .registrar()
-        .register(
-            RegistrationBody.of("{\"Name\": \"My App\", \"Port\": 81}".getBytes(UTF_8))
-                .service("", null));
+    LocalService service =
+        RegistrationBody.of("{\"Name\": \"My App\", \"Port\": 81}".getBytes(UTF_8))
+            .service("", null);
+    assertThat(services.saving(() -> services.registrar().register(service), Duration.ofMinutes(1)))
+        .isCompletedWithValue("");
     return services;
   }
 

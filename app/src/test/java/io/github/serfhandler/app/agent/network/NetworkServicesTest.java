@@ -178,7 +178,7 @@ class NetworkServicesTest {
   private static void failToOpen(int port) {
     try (NetworkServices services = services()) {
       services.apply(listen(port, Map.of("--dns-listen", "127.0.0.1:" + port)));
-      await().pollInSameThread().until(NetworkServicesTest::isRetrying);
+      await().pollInSameThread().until(() -> services.problems().size() == 2);
     }
   }
 
@@ -215,14 +215,6 @@ class NetworkServicesTest {
     } catch (IOException e) {
       return ""; // The port is not open at this moment.
     }
-  }
-
-  private static boolean isRetrying() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .anyMatch(
-            thread ->
-                thread.getName().equals("network-services")
-                    && thread.getState() == Thread.State.TIMED_WAITING);
   }
 
   private static boolean isOpen(int port) {
