@@ -61,6 +61,11 @@ public final class ChangeRecorder {
   private final Map<String, Long> counts = new HashMap<>();
   private final Map<String, String> lastResults = new HashMap<>();
   private Snapshot last = Snapshot.of(View.EMPTY);
+  private Snapshot offered = last;
+
+  /** When the first of the snapshots since {@link #last} was skipped; 0 if none was. */
+  private long skippedAt;
+
   private Map<String, Problem> problems = Map.of();
 
   // Confined to the history's thread.
@@ -74,11 +79,27 @@ public final class ChangeRecorder {
   }
 
   /** Records the changes of nodes and instances, and zone failovers. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public void snapshot(Snapshot next, ZonePreference zones) {
     Snapshot before = last;
     long now = history.now();
-    if (waiting.get() < MAX_SNAPSHOTS
-        && history.find(to -> compare(before, next, zones, now, to))) {
+    Snapshot previous = offered;
+    offered = next;
+    if (next == previous && waiting.get() > 0) {
+      return;
+    }
+    if (waiting.get() >= MAX_SNAPSHOTS) {
+      skippedAt = skippedAt == 0 ? now : skippedAt;
+    } else if (history.find(to -> compare(before, next, zones, now, to))) {
+      if (skippedAt != 0) {
+        Change gap =
+            Change.of(now, Kind.AGENT, "dropped", "")
+                .during(
+                    skippedAt,
+                    "the disk was too slow, so the history shows only the result of the changes");
+        history.find(to -> to.accept(gap));
+        skippedAt = 0;
+      }
       waiting.incrementAndGet();
       last = next;
     }

@@ -29,6 +29,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -117,6 +119,49 @@ class HistoryTest {
             "web1: shop/web:80 left rotation: its node failed",
             "web1 rejoined",
             "web1: shop/web:80 entered rotation: its node is back");
+  }
+
+  /** Blocks the history's task, as a stalled disk does, until the result is counted down. */
+  private CountDownLatch stall() {
+    CountDownLatch thaw = new CountDownLatch(1);
+    history.open(folder);
+    history.find(unused -> thaw.await());
+    return thaw;
+  }
+
+  @Test
+  void keepsTheChangesDuringALongStall() {
+    CountDownLatch thaw = stall();
+    Snapshot idle =
+        new Snapshot(
+            "web2",
+            Catalog.of(List.of(member("web1", ALIVE), member("web2", ALIVE, "svc=shop/web:80"))),
+            View.EMPTY,
+            Map.of());
+    for (int i = 0; i < 100; i++) {
+      recorder.snapshot(idle, new ZonePreference(Set.of(), 1));
+    }
+    show(member("web1", ALIVE, "release=1"));
+    show(member("web1", ALIVE, "release=2"));
+    thaw.countDown();
+    assertThat(texts())
+        .containsExactly("web1 added the tag release=1", "web1 changed release from 1 to 2");
+  }
+
+  @Test
+  void marksTheGapIfAStallSkipsChanges() {
+    CountDownLatch thaw = stall();
+    for (int i = 0; i < 100; i++) {
+      show(member("web1", ALIVE, "release=" + i));
+    }
+    CompletableFuture<Boolean> caughtUp = new CompletableFuture<>();
+    history.find(unused -> caughtUp.complete(true));
+    thaw.countDown();
+    assertThat(caughtUp.join()).isTrue();
+    show(member("web1", ALIVE, "release=100"));
+    assertThat(texts())
+        .filteredOn(text -> text.contains("only the result of the changes"))
+        .hasSize(1);
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
+import java.lang.System.Logger.Level;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -39,6 +40,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
   private final RejectedJoins rejectedJoins;
   private volatile String self = "";
   private volatile boolean isEvaluated;
+  private boolean isStalled;
 
   /** Whether the Serf agent rejected the RPC key in the last step. */
   private volatile boolean isKeyRejected;
@@ -103,7 +105,18 @@ final class StatusModule implements AgentModule, SnapshotListener {
     List<Problem> before = problems.last();
     boolean isChanged = !problems.evaluate(self).equals(before) || !isEvaluated;
     isEvaluated = true;
+    logStall();
     return isChanged;
+  }
+
+  private void logStall() {
+    List<Problem> stall = MachineProblems.stalledDisk();
+    if (!stall.isEmpty() && !isStalled) {
+      Daemon.LOG.log(Level.WARNING, stall.get(0).text() + ": " + stall.get(0).reason());
+    } else if (stall.isEmpty() && isStalled) {
+      Daemon.LOG.log(Level.INFO, "the disk responds again");
+    }
+    isStalled = !stall.isEmpty();
   }
 
   /** Saves the problems for commands and for the next process. */

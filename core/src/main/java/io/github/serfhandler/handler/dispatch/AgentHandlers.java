@@ -1,5 +1,7 @@
 package io.github.serfhandler.handler.dispatch;
 
+import static io.github.serfhandler.problem.legacy.ResponseToken.NOT_YET;
+
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
@@ -37,6 +39,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.MetricSink;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -232,6 +235,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
         query -> {
           PassResult pass = node.pass;
           String response = query.answer(pass.snapshot(), () -> pending(pass, query, pending));
+          if (NOT_YET.read(response).isPresent() && DiskAccess.stalled().isPresent()) {
+            response = NOT_YET.write("its files are out of date, because its disk is stalled");
+          }
           return Payload.ofText(SafeText.shorten(response, DrainAckQuery.MAX_RESPONSE)).bytes();
         });
   }

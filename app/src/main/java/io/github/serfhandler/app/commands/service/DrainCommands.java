@@ -148,8 +148,10 @@ public final class DrainCommands {
         fromDaemon.isPresent() ? fromDaemon.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
     if (!outcome.unsaved().isEmpty()) {
       invocation.warn(
-          "the change is not saved and applies only until serf-handler restarts: "
-              + outcome.unsaved());
+          outcome.unsaved().equals(LocalServices.STALLED)
+              ? LocalServices.STALLED
+              : "the change is not saved and applies only until serf-handler restarts: "
+                  + outcome.unsaved());
     }
     if (outcome.isNodeDrained()) {
       return keepDrained(outcome.service());

@@ -349,7 +349,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     if (reason.isEmpty() && !file.isCurrent()) {
       reason =
           daemonProblem.isEmpty()
-              ? "the file will be updated within seconds"
+              ? "the daemon has not updated the file yet; if that lasts, run: serf-handler status"
               : "no daemon is updating the file";
     }
     String remedy =
