@@ -75,6 +75,8 @@ class MembershipIT {
     for (SerfNode node : nodes) {
       List<String> others = Stream.of(names).filter(name -> !name.equals(node.name())).toList();
       Waiting.until("the saved nodes", () -> assertThat(savedNodes(node)).contains(others));
+      Waiting.until(
+          "the peer port", () -> assertThat(node.cli(List.of("info"))).contains("config_peer"));
     }
     return nodes;
   }
