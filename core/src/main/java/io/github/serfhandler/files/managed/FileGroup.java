@@ -55,6 +55,9 @@ final class FileGroup {
    */
   private static final Duration BUFFER_WAIT = Duration.ofMillis(200);
 
+  /** Files that took longer than this, as on a stalled disk, are updated again before a reload. */
+  private static final Duration STALE_AFTER = Duration.ofSeconds(1);
+
   private static final Duration FOLLOW_INTERVAL = Duration.ofSeconds(1);
 
   /**
@@ -185,9 +188,13 @@ final class FileGroup {
    */
   long step() throws InterruptedException {
     try {
+      long begin = context.now();
       receive();
       updatePrograms(); // Live updates need not wait for the files.
       if (updateFiles()) {
+        if (command != null && context.now() - begin > STALE_AFTER.toNanos()) {
+          catchUp();
+        }
         updatePrograms();
       }
       if (command != null) {
@@ -259,6 +266,16 @@ final class FileGroup {
     }
     context.groups.updated();
     return true;
+  }
+
+  /** Writes a snapshot that arrived meanwhile, so that the reload revives no instance. */
+  private void catchUp() throws InterruptedException {
+    Snapshot written = wanted;
+    receive();
+    if (!Objects.equals(wanted, written)) {
+      updates.schedule(context.now(), Duration.ZERO);
+      boolean unused = updateFiles();
+    }
   }
 
   private void updatePrograms() throws InterruptedException {

@@ -68,6 +68,29 @@ class FileGroupTest {
         .isEqualTo(new GroupStatus.Counters(1, 0, 1, 0, 0));
   }
 
+  private FileGroupFixture changeDuringTheFirstWrite(Duration writeTime) {
+    FileGroupFixture fixture = new FileGroupFixture(folder, checked(path));
+    fixture.logged =
+        () -> {
+          fixture.logged = () -> {};
+          fixture.now += writeTime.toNanos();
+          fixture.group.offer(TextRenderer.snapshot("two"));
+        };
+    fixture.offer("one");
+    return fixture;
+  }
+
+  @Test
+  void reloadsOnlyTheLatestFileAfterAStall() {
+    assertThat(changeDuringTheFirstWrite(Duration.ofSeconds(12)).ran())
+        .containsExactly("check one", "check two", "reload");
+  }
+
+  @Test
+  void doesNotDelayTheReloadForAChangeDuringAFastWrite() {
+    assertThat(changeDuringTheFirstWrite(TICK).ran()).containsExactly("check one", "reload");
+  }
+
   /** The marker file has the name that commit 67d2ff01 used for this command. */
   @Test
   void runsAReloadThatTheFirstFormatLeftPending() throws IOException {
