@@ -123,7 +123,11 @@ class TrainingIT {
             "--conf-dir=" + folder.resolve("conf"));
     Waiting.until("the first files", () -> assertThat(hosts).isNotEmptyFile());
     assertThat(agent.signal("TERM").status()).isZero();
-    assertThat(classes("start")).isNotEmpty().isSubsetOf(trained);
+    // SelfRestart is loaded only if the signal arrives while a handler runs.
+    assertThat(classes("start"))
+        .filteredOn(name -> !name.endsWith(".SelfRestart"))
+        .isNotEmpty()
+        .isSubsetOf(trained);
   }
 
   @Test

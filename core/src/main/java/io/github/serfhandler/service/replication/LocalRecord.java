@@ -171,8 +171,8 @@ public final class LocalRecord {
   }
 
   /** Returns whether this node has a record. */
-  public synchronized boolean exists() {
-    return present != null;
+  public boolean exists() {
+    return record().isPresent();
   }
 
   /**
