@@ -139,6 +139,11 @@ public final class WorkerThread implements AutoCloseable {
     start(name, () -> DiskAccess.forbidIn(task), log);
   }
 
+  /** Like {@link #start}, for a task that runs {@link #interruptibly} as a whole. */
+  public void startInterruptible(String name, Task task, System.Logger log) {
+    start(name, () -> interruptibly(task::run), log);
+  }
+
   /** Returns whether {@link #start} has succeeded, even if the thread has ended since. */
   public synchronized boolean isStarted() {
     return thread != null || shared != null;

@@ -18,7 +18,6 @@ import io.github.serfhandler.client.internal.StreamListener;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.replication.DirectMessages;
-import io.github.serfhandler.util.OnDemandWorker;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Direct messages and member events, which carry all changes of health, are passed on by the
  * thread that reads from the Serf agent, and never wait in a queue while there is a {@link Reader}.
- * All other events go to the reader's threads, which exist only while there is work.
+ * All other events go to the reader's tasks.
  */
 public final class AgentConnection implements AutoCloseable {
   private static final EventFilter FILTER =
@@ -233,17 +232,16 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Moves events from the stream to the handler queues. One thread empties the stream and responds
-   * to the queries of other nodes; it never waits for a handler. A second thread waits until this
-   * node is ready for an event and delivers it. If the Serf agent rejects the stream, for example
+   * Moves events from the stream to the handler queues. One task empties the stream and responds to
+   * the queries of other nodes; it never waits for a handler. A second task waits until this node
+   * is ready for an event and delivers it. If the Serf agent rejects the stream, for example
    * because its auth key has changed, a new stream is opened after a delay.
    */
   final class Reader {
     private final AgentHandlers handlers;
     private final Duration answerDelay;
-    private final OnDemandWorker reading = new OnDemandWorker("handler-events", this::read, log);
-    private final OnDemandWorker delivering =
-        new OnDemandWorker("handler-delivery", this::deliver, log);
+    private final WorkerThread reading = WorkerThread.shared();
+    private final WorkerThread delivering = WorkerThread.shared();
     private final AtomicBoolean isNew = new AtomicBoolean(true);
     private volatile boolean holding;
     private String lastReason = "";
@@ -260,16 +258,13 @@ public final class AgentConnection implements AutoCloseable {
       this.answerDelay = answerDelay;
     }
 
-    /** Starts reading. Later calls only start threads that could not be started earlier. */
+    /** Starts reading. Later calls only start tasks that could not be started earlier. */
     void start() {
       if (isNew.getAndSet(false)) {
         reader = this;
-        reading.signal();
-        deliverSoon();
-      } else {
-        reading.retryStart();
-        delivering.retryStart();
       }
+      reading.startInterruptible("handler-events", this::read, log);
+      delivering.startInterruptible("handler-delivery", this::deliver, log);
     }
 
     private void deliverSoon() {
@@ -300,7 +295,7 @@ public final class AgentConnection implements AutoCloseable {
     /**
      * Stops reading and delivering events. Later events wait in the stream.
      *
-     * @return false if a thread is still blocked on an unresponsive Serf agent
+     * @return false if a task is still blocked on an unresponsive Serf agent
      */
     boolean stop() throws InterruptedException {
       isNew.set(false);
@@ -309,8 +304,9 @@ public final class AgentConnection implements AutoCloseable {
       }
       reading.close();
       delivering.close();
-      boolean hasReadingEnded = reading.awaitExit(STOP_TIMEOUT);
-      return delivering.awaitExit(STOP_TIMEOUT) && hasReadingEnded;
+      reading.join(STOP_TIMEOUT);
+      delivering.join(STOP_TIMEOUT);
+      return !reading.isAlive() && !delivering.isAlive();
     }
 
     /** Reads the next event, and returns the nanoseconds until the next call. */

@@ -16,6 +16,7 @@ import io.github.serfhandler.util.http.ServerResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -27,10 +28,16 @@ import java.util.function.UnaryOperator;
  * queries. Thread-safe.
  */
 final class CatalogEndpoints {
-  private final IndexedData<CatalogData> catalog;
+  private final Catalogs catalog;
   private final Supplier<CatalogData> present;
   private final ReasonQueries reasons;
   private final Consumer<String> asked;
+
+  /** The versions of the catalog. */
+  interface Catalogs {
+    /** See {@link IndexedData#await}. */
+    CompletableFuture<IndexedData.IndexedPart<CatalogData>> await(String part, BlockingQuery query);
+  }
 
   /** Writes the elements that match the filter. */
   private interface Writer<T> {
@@ -49,7 +56,7 @@ final class CatalogEndpoints {
    * @param asked receives the name of each service whose instances a client requests
    */
   CatalogEndpoints(
-      IndexedData<CatalogData> catalog,
+      Catalogs catalog,
       Supplier<CatalogData> present,
       ReasonQueries reasons,
       Consumer<String> asked) {

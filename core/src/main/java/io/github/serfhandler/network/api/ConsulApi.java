@@ -14,9 +14,10 @@ import io.github.serfhandler.util.http.HttpServer;
 import io.github.serfhandler.util.http.Sender;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * The read-only endpoints of Consul's catalog, health, agent and status API. Thread-safe.
  *
  * <p>Each product appears as a datacenter. A blocking query wakes up when its part of the snapshot
- * changes. A single thread applies new snapshots and completes the blocking queries.
+ * changes. The catalog is built from the latest snapshot when a request needs it, or at once while
+ * a query is waiting. On a node without clients, a change therefore costs nothing here.
  */
 public final class ConsulApi implements AutoCloseable {
   /** The header with the age of the data, in milliseconds. */
@@ -40,11 +42,14 @@ public final class ConsulApi implements AutoCloseable {
   private volatile boolean ready;
   private volatile Consumer<String> asked = service -> {};
 
-  /** A snapshot that the executor thread has not processed yet. */
-  private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
+  /** The latest snapshot; null before the first. */
+  private volatile @Nullable Snapshot latest;
 
-  /** The snapshot from which the current catalog was built. Confined to the executor thread. */
-  private @Nullable Snapshot shown;
+  /** Whether the snapshot or the reasons have changed since the catalog was built. */
+  private final AtomicBoolean isOutdated = new AtomicBoolean();
+
+  /** The number of catalog requests in progress. */
+  private final AtomicInteger queries = new AtomicInteger();
 
   /**
    * Creates an API that has no snapshot yet.
@@ -69,45 +74,50 @@ public final class ConsulApi implements AutoCloseable {
             executor);
     this.keyValues = new KeyValues(configuration, showsKeys, executor, log);
     this.reasons = reasons;
-    reasons.onChange(() -> executor.execute(this::updateCatalog));
+    reasons.onChange(this::invalidate);
   }
 
   /** Starts serving a new snapshot. Does not block. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public void updateSnapshot(Snapshot snapshot) {
     keyValues.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
     keyValues.products(
         snapshot.view().products().keySet(),
         snapshot.node(snapshot.self()).map(Node::products).orElse(List.of()),
         snapshot.subscription().products());
-    // While a catalog is being built, only the latest snapshot is queued, because each may have
-    // thousands of nodes.
-    if (next.getAndSet(snapshot) == null) {
-      executor.execute(this::applyNextSnapshot);
+    if (snapshot != latest) {
+      latest = snapshot;
+      invalidate();
     }
   }
 
-  /**
-   * Returns a stage that completes when the snapshots delivered before another stage are served.
-   */
-  public CompletionStage<?> afterUpdate(CompletionStage<?> delivered) {
-    return delivered.thenRunAsync(() -> {}, executor);
-  }
-
-  private void applyNextSnapshot() {
-    Snapshot snapshot = next.getAndSet(null);
-    if (snapshot != null && !snapshot.equals(shown)) {
-      shown = snapshot;
-      updateCatalog();
+  private void invalidate() {
+    isOutdated.set(true);
+    if (queries.get() > 0) {
+      executor.execute(this::updateCatalog);
     }
   }
 
-  private void updateCatalog() {
-    if (shown != null) {
-      CatalogData data =
-          new CatalogData(shown, reasons.reasons(shown.catalog()), joined, catalog.read("").data());
+  /** When this method returns, the catalog has all changes from before the call. */
+  private synchronized void updateCatalog() {
+    boolean wasOutdated = isOutdated.getAndSet(false);
+    Snapshot snapshot = latest;
+    if (wasOutdated && snapshot != null) {
+      DownReasons known = reasons.reasons(snapshot.catalog());
+      CatalogData data = new CatalogData(snapshot, known, joined, catalog.read("").data());
       catalog.update(data, data.parts());
       ready = true;
     }
+  }
+
+  /** Keeps the catalog up to date for as long as a request waits. */
+  private CompletableFuture<IndexedData.IndexedPart<CatalogData>> await(
+      String part, BlockingQuery query) {
+    queries.incrementAndGet();
+    return CompletableFuture.completedFuture(null)
+        .thenRun(this::updateCatalog)
+        .thenCompose(updated -> catalog.await(part, query))
+        .whenComplete((version, error) -> queries.decrementAndGet());
   }
 
   /**
@@ -156,12 +166,13 @@ public final class ConsulApi implements AutoCloseable {
     server.requireTokenForOthers();
     keyValues.addTo(server);
     new AgentEndpoints(this::data).addTo(server);
-    new CatalogEndpoints(catalog, this::data, reasons, service -> asked.accept(service))
+    new CatalogEndpoints(this::await, this::data, reasons, service -> asked.accept(service))
         .addTo(server);
     MissingEndpoints.addTo(server);
   }
 
   private CatalogData data() {
+    updateCatalog();
     if (!ready) {
       // On this error, clients keep their cached data and retry.
       throw new HttpException(500, "No cluster leader");

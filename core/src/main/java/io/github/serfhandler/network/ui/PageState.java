@@ -36,16 +36,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The dashboard's current data and the blocking queries that wait for it to change. Thread-safe.
  *
- * <p>The data consists of sections. One thread rebuilds them after each snapshot, after each
- * evaluation of the {@link ProblemList}, which happens every second, and after configuration
- * changes. If a section has changed, the thread wakes the queries, and each page receives only the
- * sections that it lacks.
+ * <p>The data consists of sections. One thread rebuilds them for each request. While a query is
+ * waiting, it also does so after each snapshot, after each evaluation of the {@link ProblemList},
+ * which happens every second, and after configuration changes. If a section has changed, the thread
+ * wakes the queries, and each page receives only the sections that it lacks. Without an open page,
+ * only the {@link NodeHistory} is kept up to date.
  */
 final class PageState implements AutoCloseable {
   private static final String ALL = "all";
@@ -67,6 +69,17 @@ final class PageState implements AutoCloseable {
   private final ExecutorService executor;
   private final IndexedData<Overview> data;
 
+  /** The number of requests in progress. */
+  private final AtomicInteger queries = new AtomicInteger();
+
+  /** The last snapshot that was passed to the executor; null after an outage of the Serf agent. */
+  private volatile @Nullable Snapshot offered;
+
+  /** Whether the node history has changed since it was saved. */
+  private volatile boolean isUnsaved = true;
+
+  private volatile long savedAt;
+
   // Confined to the executor thread.
 
   private final NodeHistory history = new NodeHistory();
@@ -76,8 +89,6 @@ final class PageState implements AutoCloseable {
 
   /** The time at which the Serf agent stopped responding; 0 while it responds. */
   private long agentLost;
-
-  private long savedAt;
 
   /** The other nodes' responses that the sections contain; null after a new snapshot. */
   private @Nullable DownReasons shownResponses;
@@ -120,9 +131,19 @@ final class PageState implements AutoCloseable {
     this.executor = WorkerThread.executor("dashboard", Integer.MAX_VALUE);
     this.data = new IndexedData<>(new Overview(Map.of()), started, executor);
     executor.execute(() -> historyFile.read().ifPresent(this::restore));
-    monitor.reasons().onChange(() -> executor.execute(this::update));
-    changes.onChange(() -> executor.execute(this::update));
-    problems.onEvaluated(() -> executor.execute(this::update));
+    monitor.reasons().onChange(this::updateSoon);
+    changes.onChange(this::updateSoon);
+    problems.onEvaluated(this::updateSoon);
+  }
+
+  private void updateSoon() {
+    if (queries.get() > 0 || isSaveDue()) {
+      executor.execute(this::update);
+    }
+  }
+
+  private boolean isSaveDue() {
+    return isUnsaved && clock.millis() - savedAt >= SAVE_INTERVAL_MILLIS;
   }
 
   /** Restores the history that an earlier process saved. */
@@ -147,8 +168,14 @@ final class PageState implements AutoCloseable {
   /** Returns the sections that changed after the query's index, waiting until there are any. */
   CompletionStage<ServerResponse> await(BlockingQuery wait) {
     monitor.requestStatus(/* isUrgent= */ true);
-    long known = data.known(wait.index());
-    return data.await(ALL, wait).thenApply(version -> answer(version, known));
+    queries.incrementAndGet();
+    return runAsync(this::update, executor)
+        .thenCompose(
+            updated -> {
+              long known = data.known(wait.index());
+              return data.await(ALL, wait).thenApply(version -> answer(version, known));
+            })
+        .whenComplete((response, error) -> queries.decrementAndGet());
   }
 
   /** Returns the sections that have changed since an index. */
@@ -159,7 +186,12 @@ final class PageState implements AutoCloseable {
   }
 
   /** Starts showing a new snapshot. Does not block. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   void show(Snapshot snapshot) {
+    if (snapshot == offered) {
+      return;
+    }
+    offered = snapshot;
     // While a snapshot is being processed, only the latest one is queued, because each may have
     // thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
@@ -181,6 +213,7 @@ final class PageState implements AutoCloseable {
     Map<String, Row> rows = history.update(snapshot.catalog(), mayHaveForgotten, clock.millis());
     sections.put("nodes", Section.of(List.copyOf(rows.values()), Row::json));
     sections.put("kept", ServiceSections.kept(snapshot));
+    isUnsaved = true;
     update();
   }
 
@@ -195,6 +228,7 @@ final class PageState implements AutoCloseable {
 
   /** Marks the displayed state as stale until the next snapshot. Does not block. */
   void agentLost() {
+    offered = null;
     executor.execute(
         () -> {
           agentLost = agentLost > 0 ? agentLost : clock.millis();
@@ -202,10 +236,21 @@ final class PageState implements AutoCloseable {
         });
   }
 
-  /** Rebuilds the sections, and wakes the blocking queries if any section has changed. */
   private void update() {
+    if (isSaveDue()) {
+      stageHistory();
+      // On another thread, because the disk may be slow.
+      CompletableFuture<Void> unused =
+          runAsync(historyFile::write).whenComplete((done, error) -> OutOfMemory.record(error));
+    }
+    if (queries.get() > 0) {
+      updateSections();
+    }
+  }
+
+  /** Rebuilds the sections, and wakes the blocking queries if any section has changed. */
+  private void updateSections() {
     Snapshot snapshot = shown;
-    long now = clock.millis();
     List<Problem> found = problems.last();
     sections.put(
         "process",
@@ -229,12 +274,6 @@ final class PageState implements AutoCloseable {
     recent.sort(Comparator.comparingLong(Change::time));
     Collections.reverse(recent);
     sections.put("changes", Section.of(recent, PageState::json));
-    if (now - savedAt >= SAVE_INTERVAL_MILLIS) {
-      stageHistory();
-      // On another thread, because the disk may be slow.
-      CompletableFuture<Void> unused =
-          runAsync(historyFile::write).whenComplete((done, error) -> OutOfMemory.record(error));
-    }
     Map<String, Section> latest = Map.copyOf(sections);
     if (!latest.equals(data.read(ALL).data().sections())) {
       Map<String, Object> parts = new HashMap<>(latest);
@@ -272,6 +311,7 @@ final class PageState implements AutoCloseable {
    */
   private void stageHistory() {
     savedAt = clock.millis();
+    isUnsaved = false;
     historyFile.setLatest(
         JsonObject.builder()
             .put("changes", JsonArray.of(List.of())) // Earlier releases require this field.

@@ -144,7 +144,7 @@ final class RegistryWriter {
           } catch (StoreException e) {
             failures.put(part, e);
           } catch (RuntimeException e) {
-            LOG.log(Level.ERROR, "internal error while saving the services; retrying", e);
+            LOG.log(Level.ERROR, "internal error while saving the services", e);
             failures.put(part, e);
           }
         });

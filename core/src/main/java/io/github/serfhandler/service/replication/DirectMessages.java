@@ -22,7 +22,6 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
-import io.github.serfhandler.util.OnDemandWorker;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -136,7 +135,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private final int maxPacket = SerfMessage.maxPayload(NAME);
   private final byte[] test = (new String(TEST, UTF_8) + UUID.randomUUID()).getBytes(UTF_8);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private final OnDemandWorker worker;
+  private final WorkerThread worker = WorkerThread.shared();
   private final SendQueue awaitingTime;
   private final SendQueue awaitingKey;
 
@@ -242,7 +241,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     this.ports = new MemberPorts(log);
     this.awaitingTime = new SendQueue("direct-messages-time", System::nanoTime, log);
     this.awaitingKey = new SendQueue("direct-messages-key", System::nanoTime, log);
-    this.worker = new OnDemandWorker("direct-messages", this::work, log);
+    worker.startInterruptible("direct-messages", this::work, log);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.util.OnDemandWorker;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.time.Duration;
@@ -10,18 +9,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Reads Serf's keyring file on a thread of its own, so that a stalled disk blocks only that thread.
+ * Reads Serf's keyring file in the background, so that a stalled disk blocks no sender.
  * Thread-safe.
  *
  * <p>A caller gets only keys that were read after it asked, because an earlier result would hide a
  * key rotation. If the disk does not deliver them in time, the caller gets none.
  */
 final class KeyringReader implements AutoCloseable {
-  /** Enough for a file in the page cache. A longer wait would cost more than a ping. */
-  private static final Duration BRIEF_WAIT = Duration.ofMillis(2);
+  /** Enough for a file in the page cache on a busy machine. A stall causes this wait only once. */
+  private static final Duration BRIEF_WAIT = Duration.ofMillis(100);
 
   private final Supplier<List<byte[]>> file;
-  private final OnDemandWorker worker;
+  private final WorkerThread worker = WorkerThread.shared();
+  private final Logger log;
 
   /** The number of the latest request. */
   @GuardedBy("this")
@@ -36,7 +36,7 @@ final class KeyringReader implements AutoCloseable {
 
   KeyringReader(Supplier<List<byte[]>> file, Logger log) {
     this.file = file;
-    this.worker = new OnDemandWorker("direct-messages-keyring", this::readFile, log);
+    this.log = log;
   }
 
   /** Returns the keys if they are available at once. Does not wait while a read is pending. */
@@ -47,6 +47,7 @@ final class KeyringReader implements AutoCloseable {
   /** Returns the keys, the primary key first; none after the timeout or an interrupt. */
   synchronized List<byte[]> read(Duration timeout) {
     long request = ++requested;
+    worker.startInterruptible("direct-messages-keyring", this::readFile, log);
     worker.signal();
     long end = System.nanoTime() + timeout.toNanos();
     try {
@@ -62,6 +63,9 @@ final class KeyringReader implements AutoCloseable {
   private long readFile() {
     long request;
     synchronized (this) {
+      if (served == requested) {
+        return WorkerThread.NEVER;
+      }
       request = requested;
     }
     List<byte[]> read = file.get();

@@ -3,7 +3,6 @@ package io.github.serfhandler.service.replication;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.OnDemandWorker;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Direct messages that need a response from the local Serf agent before they can be sent. The
- * queue's own thread waits for that response, and sends the messages in order. Thread-safe.
+ * queue's own task waits for that response, and sends the messages in order. Thread-safe.
  *
  * <p>A message that has waited for five seconds is dropped, because its recipient requests the data
  * again. Only the latest change of this node's record waits for as long as it takes.
@@ -32,7 +31,7 @@ final class SendQueue implements AutoCloseable {
 
   private record Entry(BooleanSupplier attempt, int bytes, long number, long time) {}
 
-  private final OnDemandWorker worker;
+  private final WorkerThread worker = WorkerThread.shared();
   private final LongSupplier nanoTime;
   private final Logger log;
 
@@ -57,10 +56,10 @@ final class SendQueue implements AutoCloseable {
   @GuardedBy("this")
   private boolean hasOverflowed;
 
-  SendQueue(String thread, LongSupplier nanoTime, Logger log) {
-    this.worker = new OnDemandWorker(thread, this::sendNext, log);
+  SendQueue(String task, LongSupplier nanoTime, Logger log) {
     this.nanoTime = nanoTime;
     this.log = log;
+    worker.startInterruptible(task, this::sendNext, log);
   }
 
   /**

@@ -132,7 +132,7 @@ final class ApiService implements PortService {
     api.publisher(publisher);
     api.onServiceRequested(clusterMonitor.reach()::recordLookup);
     this.registration = new RegistrationApi(services, latest);
-    registration.awaitServing(() -> api.afterUpdate(served.get()));
+    registration.awaitServing(served);
     server.refreshHeader(ConsulApi.LAST_CONTACT, () -> Long.toString(silence.get().toMillis()));
     this.dashboard =
         new Dashboard(
