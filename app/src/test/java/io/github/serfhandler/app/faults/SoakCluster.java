@@ -49,7 +49,8 @@ final class SoakCluster implements AutoCloseable {
           reload: [sh, -c, "grep -v bad FOLDER/disk/db.env > FOLDER/db.loaded"]
       """;
 
-  private static final String BALANCER =
+  /** The entry of {@code files.render} for HAProxy. */
+  static final String BALANCER =
       """
         - format: haproxy
           path: FOLDER/disk/serf.cfg

@@ -44,24 +44,25 @@ final class StallCluster implements AutoCloseable {
       dns.listen: 127.0.0.1:8600
       """;
 
+  /** When a member reports that port 8080 is down, the handler notes whether the files agree. */
   private static final String BALANCER =
       """
+      handlers.scripts:
+        - on: [member-update]
+          run:
+            - sh
+            - -c
+            - |
+              grep -q 'down=[^=]*:8080' || exit 0
+              grep -q 8080 FOLDER/disk/conf/services.json && files=outdated || files=current
+              echo $files >>FOLDER/handled
       files.render:
-        - format: haproxy
-          path: FOLDER/disk/serf.cfg
-          product: shop
-          protocol: http
-          services: [web]
-          graceful: on
-          head: /dev/null
-          socket: FOLDER/admin.sock
-          check: [haproxy, -c, -f, FOLDER/haproxy.cfg, -f, "{}"]
-          reload: [sh, -c, "test ! -s FOLDER/haproxy.pid || kill -USR2 $(cat FOLDER/haproxy.pid)"]
-      """;
+      """
+          + SoakCluster.BALANCER;
 
   private static final String SERVICE =
       """
-        - {name: shop/web, port: PORT, checks: [{http: "http://127.0.0.1:PORT/", interval: 1s}]}
+        - {name: shop/web, port: PORT, checks: [{http: "http://127.0.0.1:PORT/"}]}
       """;
 
   private static final String NGINX =

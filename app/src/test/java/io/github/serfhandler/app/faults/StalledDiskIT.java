@@ -45,6 +45,9 @@ class StalledDiskIT {
 
   private Requests requests;
 
+  /** The number of responses of the drained instance when it left rotation. */
+  private long toDrained;
+
   @BeforeAll
   @Timeout(600)
   static void start() throws IOException {
@@ -92,8 +95,16 @@ class StalledDiskIT {
   @Fault("the disk of a load balancer is stalled")
   void failsOverWhileTheDiskOfTheReceiverIsStalled(Trial trial) {
     Host balancer = cluster.balancer();
+    String ignored = balancer.run(balancer.here("rm -f FOLDER/handled"));
     cluster.disk(balancer).stall();
-    recover(balancer, trial, failOver(balancer, trial));
+    String times = failOver(balancer, trial);
+    assertThat(balancer.command("why", "shop/web").err()).contains("a disk is stalled");
+
+    cluster.disk(balancer).resume();
+    Waiting.until(
+        "the handler", () -> assertThat(balancer.seen("handled")).content().contains("current"));
+    assertThat(balancer.seen("handled")).content().doesNotContain("outdated");
+    recover(balancer, trial, times);
   }
 
   @Fault("the disk of a web server takes 3 s for each write")
@@ -136,6 +147,8 @@ class StalledDiskIT {
     drain.start();
     cluster.awaitInRotation(SPARED);
     Duration drained = requests.now();
+    awaitRequests(100); // Let the requests in progress end.
+    toDrained = requests.answers().getOrDefault("" + DRAINED, 0L);
 
     Duration end = crashed.plusSeconds(trial.isFull() ? 40 : 21);
     Duration reported = null;
@@ -219,6 +232,7 @@ class StalledDiskIT {
                 .filteredOn(line -> line.strip().startsWith("server web1:808"))
                 .allMatch(line -> line.matches(".* (disabled|weight 0)\\b.*")));
     cluster.awaitInRotation(SPARED);
+    assertThat(requests.answers()).as("responses by port").containsEntry("" + DRAINED, toDrained);
     cluster.restore();
     trial.report(
         "%s; %d of %d requests failed", times, requests.failures().size(), requests.count());

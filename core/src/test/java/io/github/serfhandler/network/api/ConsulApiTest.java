@@ -173,6 +173,19 @@ class ConsulApiTest {
   }
 
   @Test
+  void theFirstResponseAfterChangesWithoutClientsIsCurrent() throws Exception {
+    offer(snapshot(TEST1));
+    long index = index(get("/v1/catalog/service/web"));
+
+    offer(snapshot(PROD));
+    offer(snapshot(TEST1, TEST2));
+    assertThat(get("/v1/catalog/service/web?index=" + index).body()).contains("test2");
+
+    offer(snapshot(TEST1));
+    assertThat(get("/v1/catalog/service/web").body()).doesNotContain("test2");
+  }
+
+  @Test
   void reportsWhichServicesAreRequested() throws Exception {
     List<String> asked = new CopyOnWriteArrayList<>();
     api.onServiceRequested(asked::add);

@@ -63,6 +63,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -90,6 +91,7 @@ class DashboardTest {
   private final LocalServices services = new LocalServices(Clock.systemUTC());
   private volatile List<Problem> found = List.of();
   private volatile LocalStatus work = LocalStatus.NONE;
+  private final AtomicInteger collected = new AtomicInteger();
 
   private final History history = new History(Clock.systemUTC());
 
@@ -125,7 +127,10 @@ class DashboardTest {
             store,
             api,
             problems,
-            () -> work,
+            () -> {
+              collected.incrementAndGet();
+              return work;
+            },
             services,
             clients,
             cluster,
@@ -199,6 +204,16 @@ class DashboardTest {
       state = state(known);
     }
     return state;
+  }
+
+  @Test
+  void collectsNothingWithoutAnOpenPageAndIsCurrentForTheFirst() throws Exception {
+    for (String text : List.of("first", "second")) {
+      found = List.of(Problem.warning(ProblemCode.DISK_STALLED, text));
+      List<Problem> unused = problems.evaluate("a");
+    }
+    assertThat(state(0).required("problems").compact()).contains("second").doesNotContain("first");
+    assertThat(collected).hasValue(1);
   }
 
   private static List<String> texts(JsonValue state, String section, String name) {

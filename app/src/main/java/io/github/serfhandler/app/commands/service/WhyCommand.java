@@ -39,6 +39,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -273,6 +274,12 @@ public final class WhyCommand {
             ? ""
             : "serf-handler is not running with the directory " + confDir.toAbsolutePath();
     Map<String, String> problems = agentFault.isEmpty() ? WhyFile.problems(agent) : Map.of();
+    if (agentFault.isEmpty()) {
+      // This explains outdated files, for which the daemon reports no error.
+      agent.status(ProblemList.STATUS_FILE, List.<Problem>of(), ProblemList::parse).stream()
+          .filter(one -> one.code() == ProblemCode.DISK_STALLED)
+          .forEach(one -> warnings.add(one.toString()));
+    }
     List<WhyFile> shown = new ArrayList<>();
     if (snapshot.subscription().sees(service.product(), service.service())) {
       for (FileSpec file : files) {
