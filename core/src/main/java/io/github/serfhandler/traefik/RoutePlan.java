@@ -1,6 +1,7 @@
 package io.github.serfhandler.traefik;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
 import io.github.serfhandler.traefik.Conflict.Fault;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Decides which tags Traefik gets if the labels of containers conflict. Immutable once built.
@@ -198,19 +200,26 @@ public final class RoutePlan {
 
   private void compareApplications(String route, List<Definition> group) {
     Function<Definition, Router> routerOf = one -> requireNonNull(one.routes.get(route));
+    // Names that only one definition uses differ from all others, so they count as one trait.
+    Map<ObjectId, Long> uses =
+        group.stream()
+            .map(routerOf)
+            .flatMap(router -> Stream.of(router.id(), router.service()))
+            .collect(groupingBy(id -> id, counting()));
+    Predicate<ObjectId> isShared = id -> uses.getOrDefault(id, 0L) > 1;
     List<Definition> others =
         representatives(
             group,
             one -> {
               Router router = routerOf.apply(one);
               return List.of(
-                  router.id(),
-                  router.service(),
+                  Optional.of(router.id()).filter(isShared),
+                  Optional.of(router.service()).filter(isShared),
                   router.routes(),
                   one.origin.isKnown(),
                   one.origin.image());
             },
-            List.of(one -> one.origin, one -> one.variant.service()));
+            List.of(one -> one, one -> one.origin, one -> one.variant.service()));
     List<Router> theirs = others.stream().map(routerOf).toList();
     for (Definition one : group) {
       Router mine = routerOf.apply(one);

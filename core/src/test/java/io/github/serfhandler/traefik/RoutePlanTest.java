@@ -290,4 +290,26 @@ class RoutePlanTest {
         .filteredOn(one -> plan.conflict(one).orElseThrow().fault() != Fault.RENAMED)
         .containsExactly(copies.get(7));
   }
+
+  @Test
+  void reportsEachRouterThatSharesItsRuleWithRoutersOfOtherNames() {
+    List<Variant> sites =
+        IntStream.range(0, 4)
+            .mapToObj(
+                i ->
+                    container(
+                        "site" + i,
+                        "nginx",
+                        "routers.r" + i + ".rule=Host(`blog`)",
+                        "services.s" + i + ".loadbalancer.server.port=80"))
+            .toList();
+
+    RoutePlan plan = new RoutePlan(all);
+
+    List<Conflict> conflicts = sites.stream().map(one -> plan.conflict(one).orElseThrow()).toList();
+    assertThat(conflicts).extracting(Conflict::fault).containsOnly(Fault.SAME_RULE);
+    assertThat(conflicts)
+        .extracting(Conflict::other)
+        .containsExactly(sites.get(1), sites.get(0), sites.get(0), sites.get(0));
+  }
 }
