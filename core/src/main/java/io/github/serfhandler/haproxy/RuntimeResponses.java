@@ -7,10 +7,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Parses the responses of HAProxy's runtime API (management guide, 9.1 and 9.3). */
 final class RuntimeResponses {
   private static final int MAX_SHOWN = 120;
+  private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,8}");
 
   private RuntimeResponses() {}
 
@@ -199,7 +201,7 @@ final class RuntimeResponses {
    * Parses a decimal number that has no sign or leading zeros; -1 if the text is not such a number.
    */
   private static int parse(String text) {
-    return text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : -1;
+    return NUMBER.matcher(text).matches() ? Integer.parseInt(text) : -1;
   }
 
   /** Returns the beginning of a response on one line, for messages. */
