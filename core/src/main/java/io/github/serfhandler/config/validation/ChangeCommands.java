@@ -283,9 +283,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     private volatile Runnable signal = () -> {};
     private volatile String failure = "";
 
-    /** The last change of each key, the newest last. */
+    /** The last change of each key by {@code PRODUCT/KEY}, the newest last. */
     @GuardedBy("this")
-    private final Map<Key, JsonObject> pending = new LinkedHashMap<>();
+    private final Map<String, JsonObject> pending = new LinkedHashMap<>();
 
     @GuardedBy("this")
     private boolean dropped;
@@ -295,11 +295,11 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
 
     synchronized void add(JsonObject change) {
-      Key key = key(change);
+      String key = key(change).toString();
       pending.remove(key); // Remove the key first, so that it becomes the newest entry.
       pending.put(key, change);
       if (pending.size() > MAX_KEYS) {
-        Iterator<Key> oldest = pending.keySet().iterator();
+        Iterator<String> oldest = pending.keySet().iterator();
         oldest.next();
         oldest.remove();
         dropped = true;
@@ -341,8 +341,13 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
 
     @Override
-    public synchronized Set<String> pendingKeys() {
-      return pending.keySet().stream().map(Key::toString).collect(Collectors.toSet());
+    public synchronized boolean isPending() {
+      return !pending.isEmpty();
+    }
+
+    @Override
+    public synchronized boolean isPending(String key) {
+      return pending.containsKey(key);
     }
 
     @Override
@@ -384,7 +389,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       if (!handled.isEmpty()) {
         JsonValue.parse(handled.input())
             .asArray()
-            .forEach(change -> pending.values().remove(change));
+            .forEach(change -> pending.remove(key(change.asObject()).toString(), change));
         dropped = false;
       }
     }

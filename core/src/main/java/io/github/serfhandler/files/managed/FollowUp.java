@@ -44,8 +44,11 @@ public interface FollowUp {
   /** Registers a callback that is invoked after each later change. The callback must not block. */
   void onChange(Runnable signal);
 
-  /** Returns the keys that no successful run has handled, as {@code PRODUCT/KEY}. */
-  Set<String> pendingKeys();
+  /** Returns whether there is a change that no successful run has handled. */
+  boolean isPending();
+
+  /** Returns whether a key, given as {@code PRODUCT/KEY}, has such a change. */
+  boolean isPending(String key);
 
   /**
    * Returns the changes that the next run has to handle, and persists them in case this process

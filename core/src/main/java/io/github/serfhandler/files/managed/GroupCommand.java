@@ -178,7 +178,7 @@ final class GroupCommand {
       schedule.schedule(now(), Duration.ZERO);
     }
     if (followUp != null) {
-      if (!followUp.pendingKeys().isEmpty()) {
+      if (followUp.isPending()) {
         reported = true;
         context
             .log()
@@ -486,11 +486,7 @@ final class GroupCommand {
    * Thread-safe.
    */
   boolean hasPendingWork() {
-    return markers.exist() || !pendingKeys().isEmpty();
-  }
-
-  private Set<String> pendingKeys() {
-    return followUp == null ? Set.of() : followUp.pendingKeys();
+    return markers.exist() || (followUp != null && followUp.isPending());
   }
 
   /**
@@ -499,7 +495,9 @@ final class GroupCommand {
    * @param isShown whether any of the command's files may depend on the key
    */
   Progress progress(String key, boolean isShown) {
-    boolean follows = (isShown && (markers.exist() || hasFailed())) || pendingKeys().contains(key);
+    boolean follows =
+        (isShown && (markers.exist() || hasFailed()))
+            || (followUp != null && followUp.isPending(key));
     return follows ? progress() : Progress.DONE;
   }
 

@@ -322,6 +322,27 @@ class ChangeCommandsTest {
   }
 
   @Test
+  void aKeyIsPendingUntilARunHasHandledItsLastChange() throws Exception {
+    Commands commands = commands(rule("*/*"));
+    outcome =
+        () -> {
+          commands.changed(new Key("shop", "again"), version(2));
+          return exited(0);
+        };
+    commands.changed(new Key("shop", "once"), version(1));
+    commands.changed(new Key("shop", "again"), version(1));
+    assertThat(commands.files.progress("shop/once").isDone()).isFalse();
+    assertThat(commands.files.progress("shop/other").isDone()).isTrue();
+
+    pass(commands, QUIET);
+    assertThat(commands.files.progress("shop/once").isDone()).isTrue();
+    assertThat(commands.files.progress("shop/again").isDone()).isFalse();
+
+    pass(commands, Duration.ofSeconds(100));
+    assertThat(commands.files.progress("shop/again").isDone()).isTrue();
+  }
+
+  @Test
   void passesTheNewestThousandKeys() throws Exception {
     Commands commands = commands(rule("*/*"));
     for (int i = 1; i <= 1500; i++) {
