@@ -44,18 +44,18 @@ final class StallCluster implements AutoCloseable {
       dns.listen: 127.0.0.1:8600
       """;
 
-  /** When a member reports that port 8080 is down, the handler notes whether the files agree. */
+  /** The handler notes whether the files agree with an event that says that port 8080 is down. */
   private static final String BALANCER =
       """
       handlers.scripts:
-        - on: [member-update]
+        - on: [member-update, "user:probe"]
           run:
             - sh
             - -c
             - |
               grep -q 'down=[^=]*:8080' || exit 0
               grep -q 8080 FOLDER/disk/conf/services.json && files=outdated || files=current
-              echo $files >>FOLDER/handled
+              echo $SERF_EVENT $files >>FOLDER/handled
       files.render:
       """
           + SoakCluster.BALANCER;

@@ -98,11 +98,13 @@ class StalledDiskIT {
     String ignored = balancer.run(balancer.here("rm -f FOLDER/handled"));
     cluster.disk(balancer).stall();
     String times = failOver(balancer, trial);
+    ignored = balancer.run("exec serf event -coalesce=false probe down=web:8080");
     assertThat(balancer.command("why", "shop/web").err()).contains("a disk is stalled");
 
     cluster.disk(balancer).resume();
     Waiting.until(
-        "the handler", () -> assertThat(balancer.seen("handled")).content().contains("current"));
+        "the handler",
+        () -> assertThat(balancer.seen("handled")).content().contains("member-update", "user"));
     assertThat(balancer.seen("handled")).content().doesNotContain("outdated");
     recover(balancer, trial, times);
   }

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -247,6 +248,14 @@ public final class AgentConnection implements AutoCloseable {
     private String lastReason = "";
     private long nextClockCheck = System.nanoTime();
 
+    /**
+     * The number of buffered events that {@link #areFilesCurrent} applies to. If each event waited
+     * on its own, a cluster that keeps changing would get only one event per write.
+     */
+    private int batch;
+
+    private BooleanSupplier areFilesCurrent = () -> true;
+
     /** The stream being read; null before the first is opened. */
     private @Nullable EventStream current;
 
@@ -258,13 +267,14 @@ public final class AgentConnection implements AutoCloseable {
       this.answerDelay = answerDelay;
     }
 
-    /** Starts reading. Later calls only start tasks that could not be started earlier. */
+    /** Starts reading, and continues with the events that wait for the files. Idempotent. */
     void start() {
       if (isNew.getAndSet(false)) {
         reader = this;
       }
       reading.startInterruptible("handler-events", this::read, log);
       delivering.startInterruptible("handler-delivery", this::deliver, log);
+      deliverSoon();
     }
 
     private void deliverSoon() {
@@ -381,6 +391,14 @@ public final class AgentConnection implements AutoCloseable {
       if (open == null) {
         return RETRY_NANOS; // Handlers need an open stream to send responses.
       }
+      if (batch == 0) {
+        batch = buffered.count();
+        areFilesCurrent = handlers.whenFilesAreCurrent();
+      }
+      if (!Messages.isInternal(event) && handlers.wants(event) && !areFilesCurrent.getAsBoolean()) {
+        return WorkerThread.NEVER;
+      }
+      batch--;
       try {
         if (!Messages.isInternal(event)) {
           awaitOwnTags();

@@ -54,6 +54,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +67,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Delivery starts with the first discovery pass. User events and queries come from the
  * connection's event stream, and member events are derived by comparing member lists. The files of
- * a pass are written before its member events are delivered.
+ * a pass are written before its member events are delivered. Likewise, a user event or query waits
+ * until the files have the changes that this node knew when it arrived.
  */
 public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private static final long STATUS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -142,6 +145,10 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    */
   private volatile @Nullable Delivery lastScript;
 
+  /** The latest snapshot, which may not be written yet; null before the first. */
+  private volatile @Nullable Snapshot served;
+
+  private final AtomicLong passes = new AtomicLong();
   private volatile boolean isAgentReachable;
   private long nextStatus = System.nanoTime();
   private boolean closed;
@@ -187,9 +194,15 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   @Override
+  public void read(Snapshot snapshot) {
+    served = snapshot;
+  }
+
+  @Override
   public void passed(PassResult result) {
     isAgentReachable = true;
     update(result);
+    passes.incrementAndGet();
     reader.start();
   }
 
@@ -281,6 +294,18 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       }
       return true;
     }
+  }
+
+  /** Returns a test of whether the files have all changes from before this call. Thread-safe. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+  BooleanSupplier whenFilesAreCurrent() {
+    long enough = passes.get() + 2; // The pass in progress may have begun earlier.
+    return () -> served == null || served == node.pass.snapshot() || passes.get() >= enough;
+  }
+
+  /** Returns whether any handler of this node wants an event. Thread-safe. */
+  boolean wants(SerfEvent event) {
+    return !wanting(event).isEmpty();
   }
 
   /** Adds a user event or a query to the queues of the handlers that want it. */

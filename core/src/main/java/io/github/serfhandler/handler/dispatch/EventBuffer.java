@@ -60,6 +60,10 @@ final class EventBuffer {
     }
   }
 
+  synchronized int count() {
+    return events.size();
+  }
+
   synchronized boolean isEmpty() {
     return events.isEmpty();
   }

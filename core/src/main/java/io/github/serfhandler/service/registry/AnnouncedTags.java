@@ -53,12 +53,10 @@ final class AnnouncedTags implements RegistryWriter.Part {
   /** The services of {@link #known} under each of their {@link ManagedTags#entries}. */
   private final Map<String, List<ServiceRegistration>> knownAt = new HashMap<>();
 
-  /**
-   * The {@code svc} entries in the last snapshot. The next field holds those that serf-handler had
-   * added.
-   */
+  /** The {@code svc} entries in the last snapshot that was planned. */
   private List<String> seen = List.of();
 
+  /** The entries that serf-handler had added, and that a snapshot may still show. */
   private final Set<String> withdrawn = new HashSet<>();
 
   /**
@@ -166,10 +164,15 @@ final class AnnouncedTags implements RegistryWriter.Part {
     }
   }
 
-  /** Records the tags from a snapshot, which may be older than those of the Serf agent. */
+  /**
+   * Records the tags from a snapshot, which may be older than those of the Serf agent. The caller
+   * must replace its plan too, because the previous one may still contain a withdrawn entry.
+   */
   void see(ServiceTags snapshot) {
     seen = snapshot.entries(ServiceTags.SVC);
-    withdrawn.retainAll(seen);
+    if (own.areIn(snapshot)) {
+      withdrawn.retainAll(seen);
+    }
   }
 
   /**
@@ -184,8 +187,8 @@ final class AnnouncedTags implements RegistryWriter.Part {
 
   /** Saves the entries that a plan adds. Called before the tags are set. */
   void set(TagPlan plan) {
-    withdrawn.addAll(own.services());
     withdrawn.retainAll(seen);
+    withdrawn.addAll(own.services());
     keep(plan.own());
     // Other nodes may query down reasons before the next discovery pass.
     setAnnounced(plan.tags().node());

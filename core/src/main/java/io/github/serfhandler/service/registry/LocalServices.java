@@ -586,7 +586,6 @@ public final class LocalServices {
    */
   public synchronized void adopt(ServiceTags present) {
     seen = present;
-    tags.see(present);
     read(present);
   }
 
@@ -634,6 +633,7 @@ public final class LocalServices {
    * Computes the tags that the node should have, and updates the service record with all services.
    */
   synchronized TagPlan plan(ServiceTags present) {
+    tags.see(present);
     return announcer.plan(present, ownRecord(), hasLegacyNodes());
   }
 

@@ -153,7 +153,13 @@ class LocalServicesTest {
       TagPlan ofOldSnapshot = services.plan(announced);
       assertThat(told.all()).as(ofOldSnapshot.toString()).isEmpty();
 
-      services.adopt(removed);
+      services.adopt(removed); // The last plan is still that of the old snapshot.
+      services.registrar().register(web(81));
+      assertThat(services.record()).isZero();
+      assertThat(told.all()).map(ServiceRegistration::toString).containsExactly("shop/web:81");
+      assertThat(services.registrar().deregister("web-81")).isTrue();
+
+      assertThat(services.plan(removed).tags().entries("svc")).isEmpty();
       services.adopt(announced); // This time a user has set the entry manually.
       assertThat(plan(announced)).containsEntry("svc", "shop/web:80");
       assertThat(told.all()).hasSize(1);
