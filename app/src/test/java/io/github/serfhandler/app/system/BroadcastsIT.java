@@ -127,11 +127,11 @@ class BroadcastsIT {
   @Test
   void aStartCostsOneTagUpdate() throws IOException {
     Count before = settled();
+    long begin = System.nanoTime();
     SerfNode third = join("web3");
     daemons.add(start(third));
     nodes.forEach(node -> awaitRecords(node, "web1", "web2", "web3"));
-    // On a slow machine, one node may ask whether serf-handler runs on the new member.
-    assertAtMost(before, /* queries= */ 2, /* tagUpdates= */ 1);
+    assertAtMost(before, probeQueriesSince(begin), /* tagUpdates= */ 1);
     assertThat(third.log()).doesNotContain("list-keys", "node_status");
   }
 
@@ -147,10 +147,11 @@ class BroadcastsIT {
   void aNewNodeGetsTheRecordOfAStoppedDaemonWithoutABroadcast() throws IOException {
     Count before = settled();
     assertThat(daemons.get(1).terminate()).isZero();
+    long begin = System.nanoTime();
     SerfNode third = join("web3");
     daemons.add(start(third));
     awaitRecords(third, "web2");
-    assertAtMost(before, /* queries= */ 2, /* tagUpdates= */ 1);
+    assertAtMost(before, probeQueriesSince(begin), /* tagUpdates= */ 1);
   }
 
   @Test
@@ -171,6 +172,14 @@ class BroadcastsIT {
     SerfNode plain = join("plain");
     plain.awaitLog("query: config_status");
     assertAtMost(before, /* queries= */ 4, /* tagUpdates= */ 0);
+  }
+
+  /**
+   * Returns the number of queries that a slow start may cause. Until a new member shows that
+   * serf-handler runs on it, one node asks with two queries, at most every 10 s.
+   */
+  private static int probeQueriesSince(long begin) {
+    return 2 * (1 + Math.toIntExact(Duration.ofNanos(System.nanoTime() - begin).toSeconds() / 10));
   }
 
   /** Returns the count after any probe that a slow start has caused is complete. */
