@@ -53,7 +53,7 @@ final class AnnouncedTags implements RegistryWriter.Part {
   /** The services of {@link #known} under each of their {@link ManagedTags#entries}. */
   private final Map<String, List<ServiceRegistration>> knownAt = new HashMap<>();
 
-  /** The {@code svc} entries in the last snapshot that was planned. */
+  /** The {@code svc} entries in the snapshot from which the last plan was made. */
   private List<String> seen = List.of();
 
   /** The entries that serf-handler had added, and that a snapshot may still show. */

@@ -212,7 +212,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    *     sender
    * @param serfKey may already know the key, for example after a reload
    * @param keyring reads the keys in {@code keyring_file}; returns none if there is no such file.
-   *     It runs on a thread of its own
+   *     It runs in the background
    */
   public DirectMessages(
       SerfClient client,
