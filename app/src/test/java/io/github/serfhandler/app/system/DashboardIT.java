@@ -107,18 +107,27 @@ class DashboardIT {
   void showsEachNodeAndTracksItsChanges() throws IOException {
     List<SerfNode> nodes = serf.startJoined(List.of(node("web1"), node("web2"), node("web3")));
     open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu", "--uses=shop/cache");
-    browser.awaitText("shop-eu All is well", "web1", "web2", "web3", "web:8080", "3 nodes");
+    browser.awaitText(
+        "shop-eu 1 problem", "shop/cache is required", "web2", "web3", "web:8080", "3 nodes");
     assertThat(browser.eval("location.pathname")).isEqualTo("/ui/");
 
     try (ServerSocket cache = new ServerSocket(0, 50, InetAddress.getByName(nodes.get(1).host()))) {
       String service = "shop/cache:" + cache.getLocalPort();
       nodes.get(1).setTag("svc", "shop/web:8080," + service);
       browser.awaitText(
+          "shop-eu All is well",
           "web1 reaches 1 of 1 shop/cache 1 of 1 in rotation web2",
           "web2: " + service + " entered rotation");
       nodes.get(1).setTag("svc", "shop/web:8080");
       browser.awaitText("web2: " + service + " left rotation");
     }
+  }
+
+  @Test
+  void tracksAFailedNodeAndItsReturn() {
+    List<SerfNode> nodes = serf.startJoined(List.of(node("web1"), node("web2"), node("web3")));
+    open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu");
+    browser.awaitText("shop-eu All is well", "3 nodes");
 
     nodes.get(2).kill();
     browser.awaitText("web3: node failed", "2 of 3 in rotation", "web3 failed");
