@@ -12,6 +12,8 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.discovery.FailedMembers;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
+import io.github.serfhandler.haproxy.traffic.RequestReport;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
@@ -54,6 +56,11 @@ public final class Queries {
               ReachabilityQuery::payload,
               ReachabilityQuery::parse,
               ReachabilityQuery::doubts));
+
+  public static final QueryType<RequestQuery, List<RequestReport>> REQUESTS =
+      reserve(
+          QueryType.of(
+              RequestQuery.NAME, RequestQuery::payload, RequestQuery::parse, RequestReport::parse));
 
   /** The queries that {@code ConfigHandler} serves from its queue. They are loaded separately. */
   public static final class Config {

@@ -47,7 +47,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
   /**
    * A service instance and the name of its server in the configuration file. Immutable.
    *
-   * @param weight the server's weight; 0 if the instance is down
+   * @param weight the server's weight; 0 if the instance is down or ejected
    * @param down whether the instance is out of rotation; it keeps its server, which receives no
    *     connections
    */
@@ -56,6 +56,20 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     String endpoint() {
       return Addresses.text(instance.addr()) + ' ' + instance.port();
     }
+  }
+
+  /** Returns a copy in which the servers of the given instances have the weight 0. */
+  Backend withoutWeight(Set<Instance> ejected) {
+    if (ejected.isEmpty()) {
+      return this;
+    }
+    List<Server> changed = new ArrayList<>(servers);
+    changed.replaceAll(
+        one ->
+            ejected.contains(one.instance)
+                ? new Server(one.instance, one.name, 0, one.checked, one.down)
+                : one);
+    return new Backend(service, path, checked, List.copyOf(changed));
   }
 
   /** Returns a reader for the service sections of a generated file. */

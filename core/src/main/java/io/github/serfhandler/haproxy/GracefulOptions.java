@@ -60,6 +60,11 @@ record GracefulOptions(Optional<List<String>> defaults) {
     return lacks("srvtcpka-.*|no option (srv)?tcpka|default-server.* tcp-ut .*");
   }
 
+  /** Returns whether the user lets HAProxy itself react to failed requests. */
+  boolean hasObserve() {
+    return !matching("default-server.* observe layer[47].*").isEmpty();
+  }
+
   /** Returns the connect timeout in force, or a minute if the user's value is not understood. */
   Duration connectTimeout() {
     if (setsConnectTimeout()) {

@@ -11,6 +11,7 @@ import io.github.serfhandler.files.LiveUpdate;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
@@ -19,6 +20,7 @@ import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Updates the servers of a running HAProxy through its runtime socket: fills spare servers, drains
  * and removes unwanted servers, and sets weights. Confined to one thread, except for {@link
- * #updateInMemory}.
+ * #updateInMemory} and the methods for the {@link RequestMonitor}.
  *
  * <p>Each update reads HAProxy's server state and applies an {@link UpdatePlan}. A reload is needed
  * if HAProxy is running with an older file that differs in more than its servers, or if it has too
@@ -110,6 +112,17 @@ public final class HaproxyUpdater implements LiveUpdate {
   private boolean hasPolled;
   private final Optional<UserDefaults> defaults;
   private final LostServers lost;
+  private final RequestSampler requests;
+  private final EjectedServers ejected;
+  private final boolean isEjectionAllowed;
+
+  /** Whether the settings allow ejection, and the user's defaults do not take precedence. */
+  private volatile boolean isEjecting;
+
+  private @Nullable List<FileFingerprint> defaultsRead;
+
+  /** The snapshot of the last {@link #updateServers}; null before the first. */
+  private @Nullable Snapshot applied;
 
   /** The number of connections per {@link RunningServer#path} at the last update. */
   private volatile Map<String, Integer> lastConnections = Map.of();
@@ -125,25 +138,27 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   /**
    * Creates an updater for the file of a {@link HaproxyRenderer} with the same arguments. If {@code
-   * isGraceful}, it also closes HAProxy's connections to lost machines.
+   * isGraceful}, it also closes HAProxy's connections to lost machines, and may eject outliers.
    */
   public HaproxyUpdater(HaproxySettings settings, boolean isGraceful, List<String> check) {
     this(
         settings,
         TIMEOUT,
         System::nanoTime,
-        isGraceful ? Optional.of(new UserDefaults(settings.head(), check)) : Optional.empty());
+        isGraceful ? Optional.of(new UserDefaults(settings.head(), check)) : Optional.empty(),
+        isGraceful);
   }
 
   HaproxyUpdater(HaproxySettings settings, Duration timeout, LongSupplier nanoTime) {
-    this(settings, timeout, nanoTime, Optional.empty());
+    this(settings, timeout, nanoTime, Optional.empty(), /* isEjectionAllowed= */ false);
   }
 
-  private HaproxyUpdater(
+  HaproxyUpdater(
       HaproxySettings settings,
       Duration timeout,
       LongSupplier nanoTime,
-      Optional<UserDefaults> defaults) {
+      Optional<UserDefaults> defaults,
+      boolean isEjectionAllowed) {
     Path path =
         settings
             .socket()
@@ -154,6 +169,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     this.nanoTime = nanoTime;
     DiskAccess.forbidUnder(this);
     this.defaults = defaults;
+    this.isEjectionAllowed = isEjectionAllowed;
+    this.requests = new RequestSampler(settings, socket, nanoTime);
+    this.ejected = new EjectedServers(socket);
     this.lost =
         new LostServers(
             () -> new GracefulOptions(defaults.flatMap(UserDefaults::read)),
@@ -162,7 +180,50 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   @Override
   public HaproxyUpdater at(Path file) {
-    return new HaproxyUpdater(settings.at(file), timeout, nanoTime, defaults);
+    return new HaproxyUpdater(settings.at(file), timeout, nanoTime, defaults, isEjectionAllowed);
+  }
+
+  /** Returns an updater that reports outliers, but leaves them in rotation. */
+  public HaproxyUpdater withoutEjection() {
+    return new HaproxyUpdater(
+        settings, timeout, nanoTime, defaults, /* isEjectionAllowed= */ false);
+  }
+
+  List<ServiceTraffic> traffic() {
+    return requests.traffic();
+  }
+
+  /** Reads the request counters, and ejects or restores servers accordingly. */
+  RequestSampler.Result pollRequests() throws LiveUpdateException, InterruptedException {
+    RequestSampler.Result result = requests.poll(isEjecting);
+    if (result.needsUpdate()) {
+      applyEjections();
+    }
+    return result;
+  }
+
+  void endEjections() throws LiveUpdateException, InterruptedException {
+    if (traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
+      requests.reset();
+      applyEjections();
+    }
+  }
+
+  private synchronized void applyEjections() throws LiveUpdateException, InterruptedException {
+    if (applied != null) {
+      Servers unused = updateServers(applied);
+    }
+  }
+
+  /** Reads the user's defaults if they have changed. */
+  private void checkObserveOption() {
+    if (isEjectionAllowed && defaults.isPresent()) {
+      List<FileFingerprint> current = defaults.get().fingerprints();
+      if (!current.equals(defaultsRead)) {
+        defaultsRead = current;
+        isEjecting = !new GracefulOptions(defaults.get().read()).hasObserve();
+      }
+    }
   }
 
   /**
@@ -193,7 +254,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   private synchronized Servers updateServers(Snapshot given)
       throws LiveUpdateException, InterruptedException {
     Snapshot snapshot = Objects.requireNonNullElse(latest, given);
-    List<Backend> desired = Backend.all(settings, snapshot);
+    applied = snapshot;
+    List<Backend> desired = requests.withEjections(Backend.all(settings, snapshot));
     Set<String> done = new LinkedHashSet<>();
     String state;
     List<RunningServer> actual;
@@ -201,11 +263,13 @@ public final class HaproxyUpdater implements LiveUpdate {
     long waitedMillis = 0;
     do {
       state = socket.send("show servers state");
+      actual = RuntimeResponses.servers(state);
+      if (ejected.yieldToOperator(actual)) {
+        state = socket.send("show servers state");
+        actual = RuntimeResponses.servers(state);
+      }
       // Slots with connections are filled last, because LostServers judges them by their address.
-      actual =
-          RuntimeResponses.servers(state).stream()
-              .sorted(Comparator.comparing(this::hasConnections))
-              .toList();
+      actual = actual.stream().sorted(Comparator.comparing(this::hasConnections)).toList();
       plan = new UpdatePlan(desired, actual, mayDrain(snapshot, actual));
       Optional<String> unapplied = plan.addresses.stream().filter(done::contains).findFirst();
       if (unapplied.isEmpty()) {
@@ -222,6 +286,7 @@ public final class HaproxyUpdater implements LiveUpdate {
                 .formatted(unapplied.get()));
       }
     } while (!plan.addresses.isEmpty());
+    ejected.remember(plan.ejected);
     rememberDraining(plan);
     return new Servers(snapshot, desired, state, actual, plan, done);
   }
@@ -231,6 +296,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
       String unused = save("1\n"); // HAProxy warns if the state file is missing.
     }
+    checkObserveOption();
     boolean current = runsCurrentFile();
     Servers servers = updateServers(snapshot);
     List<Backend> desired = servers.desired;
@@ -354,7 +420,7 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   /**
    * Returns the instances that receive no requests from HAProxy: no server has their address, the
-   * server is out of rotation, or its check fails.
+   * server is out of rotation or ejected, or its check fails.
    */
   @Override
   public Map<Instance, Problem> unused(
@@ -372,14 +438,17 @@ public final class HaproxyUpdater implements LiveUpdate {
     Map<Instance, Problem> unused = new HashMap<>();
     for (Instance instance : instances) {
       String endpoint = Addresses.text(instance.addr()) + ' ' + instance.port();
-      unusedBecause(servers.get(endpoint), backend, checks)
+      unusedBecause(instance, servers.get(endpoint), backend, checks)
           .ifPresent(problem -> unused.put(instance, problem));
     }
     return unused;
   }
 
   private Optional<Problem> unusedBecause(
-      @Nullable RunningServer server, String backend, Map<String, String> checks) {
+      Instance instance,
+      @Nullable RunningServer server,
+      String backend,
+      Map<String, String> checks) {
     if (server == null) {
       return Optional.of(problem("HAProxy has no server for it in " + backend));
     }
@@ -407,6 +476,13 @@ public final class HaproxyUpdater implements LiveUpdate {
               .fix(
                   "connect from this node, and check the network between them: curl -m 5 %s:%d"
                       .formatted(server.addr(), server.port())));
+    }
+    if (server.weight() == 0 && instance.source().weight() > 0) {
+      return Optional.of(
+          problem("HAProxy has ejected " + path + ", because its requests failed")
+              .fix(
+                  "see the application's log on %s; the instance is retried automatically"
+                      .formatted(instance.node())));
     }
     return Optional.empty();
   }

@@ -172,7 +172,7 @@ final class RuntimeResponses {
   }
 
   /** Splits a line of CSV whose fields may be quoted. */
-  private static List<String> fields(String line) {
+  static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();
     StringBuilder field = new StringBuilder();
     boolean isQuoted = false;

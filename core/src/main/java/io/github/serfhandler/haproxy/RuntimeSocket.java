@@ -17,7 +17,7 @@ import java.util.List;
 
 /**
  * Sends commands to HAProxy's runtime socket. Each command uses its own connection, which HAProxy
- * closes after the response (management guide, 9.3, non-interactive mode). Confined to one thread.
+ * closes after the response (management guide, 9.3, non-interactive mode). Thread-safe.
  */
 final class RuntimeSocket {
   private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;

@@ -38,6 +38,9 @@ final class UpdatePlan {
   /** The servers that are waiting for their connections to finish. */
   final Set<RunningServer> draining = new HashSet<>();
 
+  /** The normal weight of each ejected server, by {@link RunningServer#key}. */
+  final Map<String, Integer> ejected = new HashMap<>();
+
   private final Predicate<RunningServer> mayFinish;
   private int missing;
 
@@ -139,6 +142,10 @@ final class UpdatePlan {
       set(server, "state ready");
     }
     setWeight(server, wanted.weight());
+    int normalWeight = wanted.instance().source().weight();
+    if (wanted.weight() == 0 && normalWeight > 0) {
+      ejected.put(server.key(), normalWeight);
+    }
   }
 
   /**

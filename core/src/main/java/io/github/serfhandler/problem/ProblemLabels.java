@@ -30,7 +30,8 @@ final class ProblemLabels {
   private static final Pattern TIME =
       Pattern.compile("(?:\\d{4}-\\d\\d-\\d\\d[T ])?\\d\\d:\\d\\d:\\d\\d(?![:\\d])(?:\\.\\d+)?Z?");
   private static final Pattern MEASURED =
-      Pattern.compile("\\b\\d+(?:[.,]\\d+)*(?= ?(?:%|(?:ms|s|min|h|days|bytes|[kKMG]i?B)\\b))");
+      Pattern.compile(
+          "\\b\\d+(?:[.,]\\d+)*(?= ?(?:%|(?:ms|s|min|h|days|bytes|(?:of \\d+ )?requests|[kKMG]i?B)\\b))");
 
   /** The labels that each problem has had since {@link #begin}. */
   @GuardedBy("this")

@@ -51,6 +51,7 @@ class QueriesTest {
             Queries.STATUS,
             Queries.HANDLER_NODES,
             Queries.REACHABILITY,
+            Queries.REQUESTS,
             Queries.Config.STATUS,
             Queries.Config.PREVIEW,
             Queries.Config.BATCH)) {

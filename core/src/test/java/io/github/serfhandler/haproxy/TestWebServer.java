@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A web server that returns its address and port. Requests for /slow wait until the test releases
@@ -21,6 +22,10 @@ final class TestWebServer implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final CountDownLatch asked = new CountDownLatch(1);
   private final CountDownLatch released = new CountDownLatch(1);
+
+  private final AtomicInteger blocked = new AtomicInteger();
+  private volatile int status = 200;
+  private volatile boolean isHanging;
 
   private TestWebServer(String host) throws IOException {
     server = HttpServer.create(new InetSocketAddress(host, 0), 0);
@@ -43,6 +48,21 @@ final class TestWebServer implements AutoCloseable {
 
   int port() {
     return server.getAddress().getPort();
+  }
+
+  /** Sets the status of all further responses. */
+  void respondWith(int next) {
+    status = next;
+  }
+
+  /** Makes all further requests wait like those for /slow. */
+  void hang() {
+    isHanging = true;
+  }
+
+  /** Returns how many requests have had to wait. */
+  int blocked() {
+    return blocked.get();
   }
 
   /** Waits for a slow request. */
@@ -70,7 +90,8 @@ final class TestWebServer implements AutoCloseable {
   }
 
   private void answer(HttpExchange exchange) throws IOException {
-    if (exchange.getRequestURI().getPath().equals("/slow")) {
+    if (isHanging || exchange.getRequestURI().getPath().equals("/slow")) {
+      blocked.incrementAndGet();
       asked.countDown();
       try {
         released.await();
@@ -79,7 +100,7 @@ final class TestWebServer implements AutoCloseable {
       }
     }
     byte[] body = host().getBytes(StandardCharsets.US_ASCII);
-    exchange.sendResponseHeaders(200, body.length);
+    exchange.sendResponseHeaders(status, body.length);
     exchange.getResponseBody().write(body);
     exchange.close();
   }

@@ -46,7 +46,8 @@ final class Modules {
     HandlerModule handlers = modules.add(new HandlerModule(context, proxy, config, Duration.ZERO));
     SourceModule sources = modules.add(new SourceModule(context, config));
     modules.add(new MetadataModule(context, config, replication.exchange.local()));
-    modules.add(new QueryModule(context, handlers.handlers, files.files));
+    RequestModule requests = modules.add(new RequestModule(context));
+    modules.add(new QueryModule(context, handlers.handlers, files.files, requests.monitor));
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);
     modules.add(new RolloutModule(context, config.replica, files, rules));
@@ -66,6 +67,7 @@ final class Modules {
     modules.add(new ServiceModule(context));
     modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, List.of()));
+    modules.add(new RequestModule(context));
     NetworkModule network = modules.add(NetworkModule.withoutEvents(context, files));
     modules.add(new HistoryModule(network, Optional.empty()));
     modules.add(new ClusterModule(context, files.files, Optional.empty(), PeerMessages.none()));

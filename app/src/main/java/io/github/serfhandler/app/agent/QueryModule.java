@@ -8,11 +8,14 @@ import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
+import io.github.serfhandler.haproxy.RequestMonitor;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.membership.MembershipReport;
 import io.github.serfhandler.problem.Reason;
 
 /** Responds to the queries of other nodes about this node's files, services and status. */
-record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
+record QueryModule(
+    Context context, AgentHandlers handlers, ManagedFiles files, RequestMonitor requests)
     implements AgentModule {
   @Override
   public void register(Registry registry) {
@@ -41,7 +44,15 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
           return Payload.ofText(ReleaseProbe.RESPONSE).bytes();
         });
     queries.register(Queries.DEPENDENCIES, cluster.reach()::answer);
-    queries.register(Queries.REACHABILITY, cluster.reach()::answer);
+    queries.register(
+        Queries.REACHABILITY,
+        query -> {
+          byte[] response = cluster.reach().answer(query);
+          return requests.observes(query.seconds().keySet())
+              ? RequestQuery.markObserver(response)
+              : response;
+        });
+    queries.register(Queries.REQUESTS, requests::answer);
     queries.register(Queries.HANDLER_NODES, none -> cluster.handlerNodes());
   }
 }

@@ -72,7 +72,8 @@ public final class FileSetting {
         "socket",
         "head",
         "drain",
-        "graceful"),
+        "graceful",
+        "eject"),
     /** Upstreams of nginx. */
     NGINX("product", "services", "balance", "keepalive", "zone"),
     /** Targets for the {@code file_sd} of Prometheus. */
@@ -206,7 +207,8 @@ public final class FileSetting {
       String unused = NginxRenderer.checkFrame(path.toAbsolutePath());
       spec.checkFrame(NginxRenderer::checkFrame);
     } else if (format == Format.HAPROXY && haproxy.socket().isPresent()) {
-      spec.live(new HaproxyUpdater(complete, isGraceful(), checkCommand()));
+      HaproxyUpdater updater = new HaproxyUpdater(complete, isGraceful(), checkCommand());
+      spec.live(fields.get(FileFields.EJECT).orElse(true) ? updater : updater.withoutEjection());
     }
     check().ifPresent(spec::check);
     program(FileFields.RELOAD)

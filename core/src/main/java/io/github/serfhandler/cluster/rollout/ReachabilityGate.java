@@ -8,6 +8,7 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Host;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,6 +111,7 @@ final class ReachabilityGate {
   }
 
   private final Host host;
+  private final RequestGate requests;
   private final long timeoutNanos;
   private final Map<String, StagedNode> trials = new TreeMap<>();
   private final Map<String, User> consumers = new TreeMap<>();
@@ -118,8 +120,10 @@ final class ReachabilityGate {
    * Creates a gate for one rolling update.
    *
    * @param timeout how long consumers may take to confirm reachability
+   * @param requests must also confirm a batch before its responses are passed on as healthy
    */
-  ReachabilityGate(Host host, Duration timeout) {
+  ReachabilityGate(Host host, Duration timeout, RequestGate requests) {
+    this.requests = requests;
     this.host = host;
     this.timeoutNanos = timeout.toNanos();
   }
@@ -167,6 +171,7 @@ final class ReachabilityGate {
       }
       if (hasPort && answer != null) {
         seconds.put(trial.node, answer.seconds() + 1);
+        requests.healthy(trial.node, trial.stagedAt, answer.seconds());
       } else if (hasPort && trial.isSlow) {
         slow.add(trial);
       }
@@ -181,6 +186,7 @@ final class ReachabilityGate {
     }
     long now = host.nanoTime();
     slow.forEach(trial -> remember(trial, now));
+    String requestDoubt = held.isEmpty() ? "" : verifyRequests(rollout);
     held.forEach(
         (trial, answer) -> {
           String doubt = needsVerification ? doubt(trial, alive, now, rollout) : "";
@@ -191,8 +197,19 @@ final class ReachabilityGate {
           } else if (now - trial.doubtedAt > timeoutNanos) {
             rollout.unreached(trial.node, doubt);
           }
-          rollout.answered(trial.node, doubt.isEmpty() ? answer : answer.pending(doubt), now);
+          String reason = doubt.isEmpty() ? requestDoubt : doubt;
+          rollout.answered(trial.node, reason.isEmpty() ? answer : answer.pending(reason), now);
         });
+  }
+
+  /** Returns why real requests do not confirm the batch; empty if they do, or if there are none. */
+  private String verifyRequests(Rollout rollout) {
+    // A resumed update has staged nodes, but no current batch.
+    RequestGate.Verdict verdict =
+        requests.verify(rollout.current().isEmpty() ? rollout.stagedNodes() : rollout.current());
+    verdict.failedNode().ifPresent(node -> rollout.unreached(node, verdict.reason()));
+    // After a failure, the nodes' own health decides how many may roll back together.
+    return verdict.failedNode().isPresent() ? "" : verdict.reason();
   }
 
   /**
@@ -259,6 +276,9 @@ final class ReachabilityGate {
           List<UnconfirmedTarget> doubts = Queries.REACHABILITY.response(name, answer).orElse(null);
           consumer.doubts = doubts == null ? consumer.doubts : doubts;
           consumer.silences = doubts == null ? QUERY_ATTEMPTS : 0;
+          if (doubts != null && RequestQuery.isFromObserver(answer.bytes())) {
+            requests.addObserver(name);
+          }
         });
     consumers.forEach(
         (name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);

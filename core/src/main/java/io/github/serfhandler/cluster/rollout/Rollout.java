@@ -323,7 +323,7 @@ public final class Rollout {
     }
   }
 
-  /** Fails the rolling update because consumers cannot reach a service on the node. */
+  /** Fails the rolling update because consumers cannot use a service on the node. */
   void unreached(String node, String reason) {
     failed(FailureKind.FAILED, node, reason, "the update failed on %s: %s".formatted(node, reason));
   }

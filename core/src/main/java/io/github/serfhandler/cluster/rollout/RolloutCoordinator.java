@@ -23,6 +23,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.exec.FailureCause;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Collection;
@@ -218,6 +219,7 @@ public final class RolloutCoordinator {
   /** The product's nodes that have not left, by name. */
   private final Map<String, Member> members = new TreeMap<>();
 
+  private final RequestGate requestGate;
   private final ReachabilityGate reachabilityGate;
   private Update update;
   private Rollout rollout;
@@ -244,7 +246,8 @@ public final class RolloutCoordinator {
     this.options = options;
     this.observer = observer;
     this.agent = host.stats();
-    this.reachabilityGate = new ReachabilityGate(host, options.timeout());
+    this.requestGate = new RequestGate(host);
+    this.reachabilityGate = new ReachabilityGate(host, options.timeout(), requestGate);
     this.update = update;
     this.next = next;
     this.rollout = next.get();
@@ -293,6 +296,11 @@ public final class RolloutCoordinator {
   /** Returns the state of the rolling update. */
   public Rollout rollout() {
     return rollout;
+  }
+
+  /** Returns the requests that load balancers sent to a batch during its health gate. */
+  public FailureRate requests(Rollout.Batch batch) {
+    return requestGate.seen(batch.nodes());
   }
 
   /** Returns whether {@link Host#offer} was called. */
@@ -353,6 +361,7 @@ public final class RolloutCoordinator {
     }
     if (rollout.isRolledBack()) {
       publishEnd();
+      requestGate.rolledBack();
     }
     return Optional.empty();
   }

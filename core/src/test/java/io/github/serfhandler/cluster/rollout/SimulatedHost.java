@@ -10,17 +10,22 @@ import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
+import io.github.serfhandler.haproxy.traffic.RequestReport;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node that coordinates rolling updates in a simulated cluster. All messages arrive immediately.
@@ -43,6 +48,9 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   /** Returns the responses to a {@link ReachabilityQuery}, by node name. */
   Function<ReachabilityQuery, Map<String, List<UnconfirmedTarget>>> users =
       query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
+
+  /** Returns the response of the load balancer on this node; null if the node has none. */
+  @Nullable Function<RequestQuery, Optional<RequestReport>> balancer;
 
   final List<Update> published = new ArrayList<>();
 
@@ -105,7 +113,19 @@ final class SimulatedHost implements RolloutCoordinator.Host {
       users
           .apply(ReachabilityQuery.parse(request.payload().bytes()))
           .forEach(
-              (user, doubts) -> answers.accept(user, Payload.of(ReachabilityQuery.answer(doubts))));
+              (user, doubts) -> {
+                byte[] response = ReachabilityQuery.answer(doubts);
+                boolean isObserver = balancer != null && user.equals(name);
+                answers.accept(
+                    user, Payload.of(isObserver ? RequestQuery.markObserver(response) : response));
+              });
+      return;
+    }
+    if (request.name().equals(RequestQuery.NAME)) {
+      Objects.requireNonNull(balancer)
+          .apply(RequestQuery.parse(request.payload().bytes()))
+          .ifPresent(
+              report -> answers.accept(name, Payload.of(RequestReport.payload(List.of(report)))));
       return;
     }
     queries++;

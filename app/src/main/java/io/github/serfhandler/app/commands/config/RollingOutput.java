@@ -10,6 +10,7 @@ import io.github.serfhandler.cluster.rollout.Rollout.FailedBatch;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Names;
@@ -37,6 +38,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
 
   private final ProgressThrottle progress = new ProgressThrottle();
 
+  private FailureRate allRequests = FailureRate.NONE;
   private boolean isAnnounced;
   private boolean hasFailed;
 
@@ -71,7 +73,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     announce(lead.update(), rollout);
     List<Batch> all = rollout.batches();
     all.subList(Math.min(printedBatches, all.size()), all.size())
-        .forEach(batch -> printHealthy(lead.update(), batch));
+        .forEach(batch -> printHealthy(lead.update(), batch, lead.requests(batch)));
     printedBatches = all.size();
     if (!hasFailed && rollout.failedBatch().isPresent()) {
       hasFailed = true;
@@ -111,7 +113,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                 seconds < 90 ? seconds + " s" : Math.round(seconds / 60.0) + " minutes"));
   }
 
-  private void printHealthy(Update update, Batch batch) {
+  private void printHealthy(Update update, Batch batch, FailureRate requests) {
+    allRequests = allRequests.plus(requests);
     long seconds = Duration.ofNanos(batch.took()).toSeconds();
     Collection<String> nodes = new TreeSet<>(batch.nodes());
     if (invocation.value(Rows.FORMAT)) {
@@ -119,11 +122,17 @@ final class RollingOutput implements RolloutCoordinator.Observer {
           result(update, "works")
               .put("turn", batch.number())
               .put("nodes", JsonArray.ofTexts(List.copyOf(nodes)))
-              .put("seconds", seconds);
+              .put("seconds", seconds)
+              .put("requests", requests.total())
+              .put("failedRequests", requests.failed());
       print(batch.doubt().isEmpty() ? line : line.put("reason", batch.doubt()));
     } else {
       String doubt = batch.doubt().isEmpty() ? "" : "; however, " + batch.doubt();
-      printBatch(batch.number(), nodes, "healthy after %d s%s".formatted(seconds, doubt));
+      printBatch(
+          batch.number(),
+          nodes,
+          "healthy after %d s%s%s"
+              .formatted(seconds, requests.isEmpty() ? "" : ", " + requests + " failed", doubt));
     }
   }
 
@@ -157,8 +166,17 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     int healthy =
         rollout.stagedNodes().size(); // Nodes that failed before their batch do not count.
     if (invocation.value(Rows.FORMAT)) {
-      print(result(update, "published").put("nodes", healthy));
+      print(
+          result(update, "published")
+              .put("nodes", healthy)
+              .put("requests", allRequests.total())
+              .put("failedRequests", allRequests.failed()));
     } else {
+      invocation.print(
+          allRequests.isEmpty()
+              ? "the health gate saw no requests through HAProxy, so it relied on the checks"
+              : "the health gate saw %d requests through HAProxy, of which %d failed"
+                  .formatted(allRequests.total(), allRequests.failed()));
       invocation.print(
           "published %s: healthy on %d of %d nodes".formatted(update, healthy, rollout.size()));
     }

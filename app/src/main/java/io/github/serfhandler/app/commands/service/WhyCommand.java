@@ -242,15 +242,20 @@ public final class WhyCommand {
         .toList();
   }
 
-  /** Returns the problems of the node in question, or of all nodes. They are queried only once. */
-  private List<Problem> problems() throws InterruptedException {
+  /** Returns the problems of the cluster, which are queried only once. */
+  private List<Problem> allProblems() throws InterruptedException {
     if (reported == null) {
       reported =
           agent.isRunning()
               ? ClusterReport.read(settings, agent, true, Optional.empty()).problems()
               : List.of();
     }
-    return reported.stream()
+    return reported;
+  }
+
+  /** Returns the problems of the node in question, or of all nodes. */
+  private List<Problem> problems() throws InterruptedException {
+    return allProblems().stream()
         .filter(one -> invocation.argument(1).map(one.nodes()::contains).orElse(true))
         .toList();
   }
@@ -337,8 +342,22 @@ public final class WhyCommand {
     return ConnectProbe.failures(endpoints, CONNECT_TIMEOUT);
   }
 
-  /** Prints the other consumers that cannot reach a service, or its instances on one node. */
-  private void printOtherConsumers(String service, Optional<String> node) {
+  private List<Problem> failingRequests(String service) throws InterruptedException {
+    return allProblems().stream()
+        .filter(one -> one.about().equals(service))
+        .filter(
+            one ->
+                one.code() == ProblemCode.INSTANCE_OUTLIER
+                    || one.code() == ProblemCode.REQUESTS_FAILING)
+        .toList();
+  }
+
+  /**
+   * Prints the other consumers that cannot reach a service, or its instances on one node, and the
+   * load balancers whose requests to the service fail.
+   */
+  private void printOtherConsumers(String service, Optional<String> node)
+      throws InterruptedException {
     String name = ServiceTags.withoutPort(service);
     List<ConsumerReport> users =
         ClusterReport.uses(settings, client, snapshot.catalog(), Set.of(name)).of(name);
@@ -350,7 +369,11 @@ public final class WhyCommand {
                     node.isPresent() ? use.unreached().containsKey(node.get()) : !use.reachesAll())
             .map(use -> use.problem(users))
             .toList();
-    List<String> lines = CatalogCommands.lines(problems);
+    List<String> lines = new ArrayList<>(CatalogCommands.lines(problems));
+    if (users.stream().anyMatch(ConsumerReport::isBalancer)
+        || files.stream().anyMatch(file -> file.live().isPresent())) {
+      lines.addAll(CatalogCommands.lines(failingRequests(name)));
+    }
     lines.forEach(this::print);
     if (!lines.isEmpty()) {
       print("");

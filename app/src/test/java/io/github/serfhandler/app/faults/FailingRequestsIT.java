@@ -1,0 +1,223 @@
+package io.github.serfhandler.app.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Breaks the requests of applications whose health page keeps passing, behind a real HAProxy. */
+class FailingRequestsIT {
+  private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
+  private static final String[] WEB = {"web1", "web2", "web3"};
+
+  private static final String SETTINGS =
+      """
+      conf_dir: FOLDER/conf
+      api.listen: 127.0.0.1:8500
+      """;
+
+  private static final String SERVICE =
+      """
+      services: [{name: shop/web, port: 8080, checks: [{http: "http://127.0.0.1:8080/health"}]}]
+      """;
+
+  /** Fails its requests, and logs that, if its file "mode" or the key shop/app says "broken". */
+  private static final String APPLICATION =
+      """
+      import http.server, pathlib, sys
+      folder = pathlib.Path(sys.argv[1])
+      def says_broken(name):
+          try:
+              return "broken" in (folder / name).read_text()
+          except FileNotFoundError:
+              return False
+      class Handler(http.server.BaseHTTPRequestHandler):
+          def do_GET(self):
+              fails = self.path != "/health" and (says_broken("mode") or says_broken("conf/shop/app.json"))
+              if fails:
+                  print("failed", flush=True)
+              self.wfile.write(b"HTTP/1.1 %d X\\r\\nContent-Length: 4\\r\\n\\r\\n%s" % (500 if fails else 200, folder.name.encode()))
+      http.server.ThreadingHTTPServer(("", 8080), Handler).serve_forever()
+      """;
+
+  @RegisterExtension static final Programs PROGRAMS = new Programs();
+  @TempDir static Path temp;
+  private static final List<Host> HOSTS = new ArrayList<>();
+  private static final List<Unit> APPLICATIONS = new ArrayList<>();
+  private static HostNetwork network;
+  private static Host balancer;
+
+  @RegisterExtension
+  static final TestExecutionExceptionHandler LOGS =
+      (context, thrown) -> {
+        thrown.addSuppressed(new AssertionError(RoutineCluster.logs(HOSTS)));
+        throw thrown;
+      };
+
+  private Requests requests;
+
+  @BeforeAll
+  @Timeout(600)
+  static void start() throws IOException {
+    network = new HostNetwork("lan");
+    balancer = add("lb1", "files.render:\n" + SoakCluster.BALANCER.replace("disk/", ""));
+    balancer.write(
+        "haproxy.cfg", balancer.here(RoutineCluster.HAPROXY.replace("server 5s", "server 50s")));
+    for (String name : WEB) {
+      Host web = add(name, SERVICE);
+      APPLICATIONS.add(
+          web.unit(
+              "web", "TERM", Optional.empty(), "python3", "-c", APPLICATION, web.here("FOLDER")));
+    }
+    APPLICATIONS.forEach(Unit::start);
+    HOSTS.forEach(host -> host.awaitMembers("alive", HOSTS.size()));
+    HOSTS.forEach(host -> host.agent().start());
+    Waiting.until(
+        "HAProxy's file",
+        () ->
+            assertThat(balancer.seen("serf.cfg"))
+                .content()
+                .contains(WEB)
+                .doesNotContain(":8080 weight 0"));
+    Unit haproxy =
+        balancer.unit(
+            "haproxy", "TERM", Optional.empty(), "haproxy", "-W", "-f", balancer.here("FOLDER"));
+    haproxy.start();
+    haproxy.awaitLog("Loading success");
+    balancer.write("haproxy.pid", "" + haproxy.pid());
+  }
+
+  private static Host add(String name, String settings) throws IOException {
+    Path folder = Files.createDirectory(temp.resolve(name));
+    Host host =
+        new Host(name, "10.99.0." + (HOSTS.size() + 1), network.add("lan"), PROGRAMS, folder, JAR);
+    HOSTS.add(host);
+    host.write("serf-handler.yml", host.here(SETTINGS + settings));
+    host.serf().start();
+    return host;
+  }
+
+  @BeforeEach
+  @Timeout(600)
+  void startRequests() {
+    requests = Requests.start(balancer.folder().resolve("www.sock"));
+    repair();
+  }
+
+  @AfterEach
+  void stopRequests() {
+    requests.close();
+  }
+
+  @AfterAll
+  static void stop() {
+    HOSTS.forEach(Host::powerOff);
+    if (network != null) {
+      network.close();
+    }
+  }
+
+  /** Repairs all instances, and checks that no request fails once the status is green. */
+  private void repair() {
+    HOSTS.forEach(host -> host.write("mode", ""));
+    Waiting.until("a green status", () -> assertThat(problems()).isEmpty());
+    int failed = requests.failures().size();
+    requests.awaitOnly(WEB);
+    assertThat(requests.failures()).hasSize(failed);
+  }
+
+  /** Returns what a web server's status reports, apart from notes and an earlier rollback. */
+  private static List<Problem> problems() {
+    return Views.status(HOSTS.get(1)).stream()
+        .filter(one -> !one.isNote() && one.code() != ProblemCode.ROLLOUT_ROLLED_BACK)
+        .toList();
+  }
+
+  private static void awaitProblem(ProblemCode code) {
+    Waiting.until(
+        code.word(),
+        () ->
+            assertThat(problems())
+                .anyMatch(one -> one.code() == code && one.nodes().equals(List.of("lb1"))));
+  }
+
+  @Fault("one of three instances fails all requests, but passes its check")
+  void ejectsAndReportsAnOutlier(Trial trial) {
+    HOSTS.get(3).write("mode", "broken");
+    awaitProblem(ProblemCode.INSTANCE_OUTLIER);
+    long sentBefore = requests.count();
+    int failedBefore = requests.failures().size();
+    String text = "requests to shop/web fail on web3";
+    assertThat(HOSTS.get(1).command("why", "shop/web").out())
+        .contains("lb1: " + text, "3 of 3 in rotation");
+    assertThat(balancer.run("exec curl -sSf 127.0.0.1:8500/metrics"))
+        .containsPattern("serf_handler_haproxy_outliers\\{.*shop/web.*} 1");
+    Waiting.until(
+        "the history",
+        () -> assertThat(balancer.command("history", "shop/web").out()).contains(text));
+    Waiting.until(
+        "more requests", () -> assertThat(requests.count()).isGreaterThan(sentBefore + 1500));
+    long sent = requests.count() - sentBefore;
+    long failed = requests.failures().size() - failedBefore;
+    assertThat(failed).as("the failures of the retries").isLessThan(sent / 10);
+    repair();
+    trial.report(
+        "%d requests failed before the ejection, and %d of %d afterwards",
+        failedBefore, failed, sent);
+  }
+
+  @Fault("a rolling update breaks the requests, but not the check")
+  void rollsBackAtTheCanary(Trial trial) {
+    // Errors of another test would count as errors from before the update.
+    balancer.agent().stop();
+    balancer.agent().start();
+    repair();
+    List<String> logs = APPLICATIONS.stream().map(Unit::log).toList();
+    Host.Output update =
+        HOSTS.get(1).command("config", "set", "shop", "app", "database=broken", "--rolling");
+    assertThat(update.status()).as(update.toString()).isEqualTo(1);
+    assertThat(update.out()).contains("failed: HAProxy on lb1 saw");
+    assertThat(
+            IntStream.range(0, WEB.length)
+                .filter(
+                    i -> APPLICATIONS.get(i).log().indexOf("failed", logs.get(i).length()) >= 0))
+        .as("the instances that have failed requests")
+        .hasSize(1);
+    repair();
+    trial.report(
+        "rolled back at the canary; %d of %d requests failed",
+        requests.failures().size(), requests.count());
+  }
+
+  @Fault("all instances fail their requests during a rolling update")
+  @FullRunOnly
+  void reportsASharedOutageAndRollsNothingBack(Trial trial) {
+    HOSTS.forEach(host -> host.write("mode", "broken"));
+    awaitProblem(ProblemCode.REQUESTS_FAILING);
+    Host.Output update =
+        HOSTS.get(1).command("config", "set", "shop", "app", "database=good", "--rolling");
+    update.assertDone();
+    assertThat(update.out())
+        .containsPattern("saw ([1-9]\\d+) requests through HAProxy, of which \\1 failed");
+    assertThat(problems()).noneMatch(one -> one.code() == ProblemCode.INSTANCE_OUTLIER);
+    repair();
+    trial.report("reported as critical; no instance was ejected, and the update was published");
+  }
+}

@@ -1,0 +1,149 @@
+package io.github.serfhandler.haproxy;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
+import io.github.serfhandler.haproxy.traffic.RequestReport;
+import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Watches the requests of all HAProxy processes that this node updates through their sockets.
+ * Thread-safe. Each has a task on the shared threads, which never waits for a disk.
+ */
+public final class RequestMonitor implements AutoCloseable {
+  private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+  private final Map<Path, HaproxyUpdater> updaters = new LinkedHashMap<>();
+  private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
+  private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
+  private final System.Logger log;
+
+  /** Creates a monitor for those of the files that HAProxy reads. */
+  public RequestMonitor(List<FileSpec> files, System.Logger log) {
+    this.log = log;
+    for (FileSpec file : files) {
+      if (file.live().orElse(null) instanceof HaproxyUpdater updater) {
+        updaters.put(file.path(), updater);
+      }
+    }
+  }
+
+  /**
+   * Starts polling.
+   *
+   * @param suspects receives an instance after each poll that shows errors or silence; must not
+   *     block
+   */
+  public void start(Consumer<Instance> suspects) {
+    updaters.forEach(
+        (file, updater) -> {
+          WorkerThread worker = WorkerThread.shared();
+          workers.add(worker);
+          worker.startWithoutDisk(
+              "requests", () -> worker.interruptibly(() -> poll(file, updater, suspects)), log);
+        });
+  }
+
+  private long poll(Path file, HaproxyUpdater updater, Consumer<Instance> suspects)
+      throws InterruptedException {
+    try {
+      RequestSampler.Result result = updater.pollRequests();
+      result.suspects().forEach(suspects);
+      logChanges(file, updater);
+      return result.again().toNanos();
+    } catch (LiveUpdateException e) {
+      return RETRY.toNanos(); // The file's group gets the same error and reports it.
+    }
+  }
+
+  private void logChanges(Path file, HaproxyUpdater updater) {
+    Set<String> before = logged.getOrDefault(file, Set.of());
+    Set<String> current = new HashSet<>();
+    for (ServiceTraffic service : updater.traffic()) {
+      for (Problem problem : service.problems()) {
+        current.add(problem.text());
+        if (!before.contains(problem.text())) {
+          log.log(Level.WARNING, problem.toString());
+        }
+      }
+    }
+    before.stream()
+        .filter(text -> !current.contains(text))
+        .forEach(text -> log.log(Level.INFO, "no longer reported: " + text));
+    logged.put(file, current);
+  }
+
+  private Stream<ServiceTraffic> services() {
+    return updaters.values().stream().flatMap(updater -> updater.traffic().stream());
+  }
+
+  /** Returns the outliers and the services whose requests mostly fail. */
+  public List<Problem> problems() {
+    return services().flatMap(service -> service.problems().stream()).toList();
+  }
+
+  /** Returns the endpoints that a zone preference must not rely on. */
+  public Set<InetSocketAddress> impaired() {
+    long now = System.nanoTime();
+    return services()
+        .flatMap(service -> service.impaired(now).stream())
+        .map(Instance::endpoint)
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns whether HAProxy has recently had requests for a service on one of the nodes. */
+  public boolean observes(Set<String> nodes) {
+    long now = System.nanoTime();
+    return services().anyMatch(service -> service.isObservedOn(nodes, now));
+  }
+
+  /** Returns the response to the coordinator of a rolling update. */
+  public byte[] answer(RequestQuery query) {
+    long now = System.nanoTime();
+    return RequestReport.payload(
+        services()
+            .filter(service -> service.isObservedOn(query.nodes().keySet(), now))
+            .map(service -> service.report(query, now))
+            .toList());
+  }
+
+  /** Adds the metrics of each backend. */
+  public void collect(MetricSink sink) {
+    updaters.forEach(
+        (file, updater) -> updater.traffic().forEach(one -> one.collect(file.toString(), sink)));
+  }
+
+  /** Stops polling, and ends all ejections, because nothing would retry those instances. */
+  @Override
+  public void close() {
+    WorkerThread.closeAll(workers, CLOSE_TIMEOUT);
+    for (HaproxyUpdater updater : updaters.values()) {
+      try {
+        updater.endEjections();
+      } catch (LiveUpdateException e) {
+        log.log(Level.WARNING, "cannot return ejected instances to rotation: " + e.getMessage());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,197 @@
+package io.github.serfhandler.haproxy;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.files.LiveUpdate.NoSocketException;
+import io.github.serfhandler.files.LiveUpdate.NotRunningException;
+import io.github.serfhandler.haproxy.traffic.Sample;
+import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads HAProxy's request counters, and passes their changes to a {@link ServiceTraffic} for each
+ * backend. Thread-safe, but only one thread may call {@link #poll}.
+ *
+ * <p>A poll first reads one line per backend, and then the servers of the backends that are in use.
+ */
+final class RequestSampler {
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(3);
+  private static final Duration TRIAL_INTERVAL = Duration.ofMillis(200);
+  private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /** Bounds CPU time and memory: beyond this rate, polls become less frequent. */
+  private static final int MAX_LINES_PER_SECOND = 2000;
+
+  /** Keeps a line of commands within HAProxy's buffer. */
+  private static final int BACKENDS_PER_COMMAND = 100;
+
+  /**
+   * The result of a poll. Immutable.
+   *
+   * @param needsUpdate whether HAProxy's weights may differ from the ejections
+   * @param suspects the instances whose errors or silence justify an early health check
+   */
+  record Result(boolean needsUpdate, List<Instance> suspects, Duration again) {}
+
+  private static final class Watched {
+    final ServiceTraffic traffic;
+
+    /** The instances that would get requests without any ejection, by endpoint. */
+    volatile Map<String, Instance> wanted = Map.of();
+
+    // Confined to the thread that polls.
+    @Nullable ServerStatistics backend;
+    Map<String, ServerStatistics> servers = Map.of();
+
+    Watched(ServiceTraffic traffic) {
+      this.traffic = traffic;
+    }
+  }
+
+  private final HaproxySettings settings;
+  private final RuntimeSocket socket;
+  private final LongSupplier nanoTime;
+  private volatile Map<String, Watched> backends = Map.of();
+  private long activeAt;
+
+  RequestSampler(HaproxySettings settings, RuntimeSocket socket, LongSupplier nanoTime) {
+    this.settings = settings;
+    this.socket = socket;
+    this.nanoTime = nanoTime;
+    this.activeAt = nanoTime.getAsLong();
+  }
+
+  List<ServiceTraffic> traffic() {
+    return backends.values().stream().map(watched -> watched.traffic).toList();
+  }
+
+  /** Sets the backends to watch, and returns them with the weight 0 for each ejected server. */
+  List<Backend> withEjections(List<Backend> desired) {
+    Map<String, Watched> next = new LinkedHashMap<>();
+    List<Backend> result = new ArrayList<>(desired.size());
+    for (Backend backend : desired) {
+      Watched watched = backends.get(backend.name());
+      if (watched == null) {
+        boolean isSticky = settings.balance(backend.service()) == Balance.SOURCE;
+        watched = new Watched(new ServiceTraffic(backend.service().toString(), isSticky));
+      }
+      watched.wanted =
+          backend.servers().stream()
+              .filter(server -> server.weight() > 0)
+              .collect(Collectors.toMap(Backend.Server::endpoint, Backend.Server::instance));
+      watched.traffic.retain(new HashSet<>(watched.wanted.values()));
+      next.put(backend.name(), watched);
+      result.add(backend.withoutWeight(watched.traffic.ejected()));
+    }
+    backends = next;
+    return result;
+  }
+
+  /** Ends all verdicts. */
+  void reset() {
+    long now = nanoTime.getAsLong();
+    for (ServiceTraffic service : traffic()) {
+      List<Instance> unused = service.record(Map.of(), /* isEjecting= */ false, now);
+    }
+  }
+
+  Result poll(boolean isEjecting) throws LiveUpdateException, InterruptedException {
+    List<ServerStatistics> totals = totals();
+    Map<String, Watched> active = active(totals);
+    Map<String, List<ServerStatistics>> servers =
+        servers(totals.stream().filter(total -> active.containsKey(total.backend())).toList());
+    long now = nanoTime.getAsLong();
+    activeAt = active.isEmpty() ? activeAt : now;
+    Duration again = now - activeAt > IDLE_NANOS ? IDLE_INTERVAL : INTERVAL;
+    List<Instance> suspects = new ArrayList<>();
+    boolean needsUpdate = false;
+    long lines = totals.size();
+    for (Map.Entry<String, Watched> entry : active.entrySet()) {
+      Watched watched = entry.getValue();
+      List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
+      Set<Instance> before = watched.traffic.ejected();
+      suspects.addAll(watched.traffic.record(samples(watched, rows), isEjecting, now));
+      needsUpdate |= !watched.traffic.ejected().equals(before) || hasWrongWeight(watched, rows);
+      again = watched.traffic.isTrialStarting(now) ? TRIAL_INTERVAL : again;
+      lines += rows.size();
+    }
+    Duration affordable = Duration.ofSeconds(lines).dividedBy(MAX_LINES_PER_SECOND);
+    return new Result(needsUpdate, suspects, Collections.max(List.of(again, affordable)));
+  }
+
+  private List<ServerStatistics> totals() throws LiveUpdateException, InterruptedException {
+    try {
+      return ServerStatistics.parse(socket.send("show stat -1 2 -1"));
+    } catch (NotRunningException | NoSocketException e) {
+      return List.of(); // Without backends, all verdicts end.
+    }
+  }
+
+  private Map<String, Watched> active(List<ServerStatistics> totals) {
+    Map<String, ServerStatistics> byName = new HashMap<>();
+    totals.forEach(total -> byName.put(total.backend(), total));
+    Map<String, Watched> active = new HashMap<>();
+    backends.forEach(
+        (name, watched) -> {
+          ServerStatistics total = byName.get(name);
+          if (watched.traffic.hasVerdict()
+              || (total != null && (total.open() > 0 || !total.equals(watched.backend)))) {
+            active.put(name, watched);
+          }
+          watched.backend = total;
+        });
+    return active;
+  }
+
+  private Map<String, List<ServerStatistics>> servers(List<ServerStatistics> wanted)
+      throws LiveUpdateException, InterruptedException {
+    List<ServerStatistics> rows = new ArrayList<>();
+    for (int i = 0; i < wanted.size(); i += BACKENDS_PER_COMMAND) {
+      String commands =
+          wanted.subList(i, Math.min(wanted.size(), i + BACKENDS_PER_COMMAND)).stream()
+              // The ID is used because a frontend may have the same name.
+              .map(backend -> "show stat " + backend.backendId() + " 4 -1")
+              .collect(Collectors.joining(";"));
+      rows.addAll(ServerStatistics.parse(socket.send(commands)));
+    }
+    return rows.stream().collect(Collectors.groupingBy(ServerStatistics::backend));
+  }
+
+  private static Map<Instance, Sample> samples(Watched watched, List<ServerStatistics> rows) {
+    Map<Instance, Sample> samples = new LinkedHashMap<>();
+    Map<String, ServerStatistics> next = new HashMap<>();
+    for (ServerStatistics row : rows) {
+      Instance instance = watched.wanted.get(row.endpoint());
+      if (instance != null && row.isUp()) {
+        samples.put(instance, row.since(watched.servers.get(row.name())));
+        next.put(row.name(), row);
+      }
+    }
+    watched.servers = next;
+    return samples;
+  }
+
+  /** A reload restores the weights in the file, and an update may have failed. */
+  private static boolean hasWrongWeight(Watched watched, List<ServerStatistics> rows) {
+    Set<Instance> ejected = watched.traffic.ejected();
+    for (ServerStatistics row : rows) {
+      Instance instance = watched.wanted.get(row.endpoint());
+      if (instance != null && row.isUp() && ejected.contains(instance) != (row.weight() == 0)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

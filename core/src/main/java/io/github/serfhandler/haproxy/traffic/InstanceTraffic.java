@@ -1,0 +1,182 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector.Observation;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests to one instance, and its state as an outlier. Not thread-safe.
+ *
+ * <p>An ejected instance produces no errors, so only a trial can clear it: after a delay, it gets
+ * requests again. If they fail, the next delay is longer.
+ */
+final class InstanceTraffic {
+  private static final List<Long> RETRY_DELAYS = List.of(10 * SECOND, 30 * SECOND, 60 * SECOND);
+
+  /** The time without a verdict after which the delays start again with the shortest. */
+  private static final long BACKOFF_RESET_NANOS = 300 * SECOND;
+
+  private static final long MIN_TRIAL_NANOS = 3 * SECOND;
+  private static final long MAX_TRIAL_NANOS = 60 * SECOND;
+  private static final int TRIAL_REQUESTS = 10;
+
+  /** Slightly less than the usual interval of samples. */
+  private static final long SILENCE_NANOS = SECOND * 9 / 10;
+
+  final RequestHistory history = new RequestHistory();
+  Instance instance;
+
+  /** Whether the load balancer would use the instance if it were no outlier. */
+  boolean isUsable;
+
+  boolean isEjected;
+
+  /** Whether the instance responds to nothing, and more requests wait for it than for its peers. */
+  boolean isHanging;
+
+  /** Until when the instance is remembered as a cause of its service's failure. */
+  long failingUntil;
+
+  /** Why the instance is an outlier; null if it is none. */
+  @Nullable Evidence evidence;
+
+  long firstVerdictAt;
+  long lastVerdictAt;
+
+  /** When the instance was last usable. */
+  long seenAt;
+
+  /** Earlier requests are not judged, because the instance may have been repaired since. */
+  private long admittedAt;
+
+  private long usableAt;
+  private long retryAt;
+  private boolean isOnTrial;
+  private int verdicts;
+  private long waiting;
+  private long quietSince;
+
+  InstanceTraffic(Instance instance, long now) {
+    this.instance = instance;
+    failingUntil = now;
+    lastVerdictAt = now;
+    quietSince = now;
+  }
+
+  void record(Sample sample, long now) {
+    if (!isUsable) {
+      isUsable = true;
+      usableAt = now - 1;
+      admittedAt = usableAt;
+    }
+    seenAt = now;
+    long ended = sample.ended().completed().total();
+    if (ended > 0 || waiting == 0) {
+      quietSince = now;
+    }
+    waiting = Math.max(0, Math.min(sample.open(), waiting + sample.started() - ended));
+    history.add(isSilent(now) ? new RequestCounts(0, 0, 0, sample.started()) : sample.ended(), now);
+  }
+
+  boolean isSilent(long now) {
+    return waiting > 0 && now - quietSince >= SILENCE_NANOS;
+  }
+
+  /** Records that a check, a drain or an operator has taken the instance out of rotation. */
+  void leave() {
+    isUsable = false;
+    isHanging = false;
+    clear();
+  }
+
+  /** Forgets the requests and verdicts since a change that has been rolled back. */
+  void forgetSince(long time) {
+    history.discardAfter(time);
+    if (isOutlier() && firstVerdictAt - time >= 0) {
+      clear();
+      verdicts = 0;
+    }
+  }
+
+  private void clear() {
+    evidence = null;
+    isOnTrial = false;
+    isEjected = false;
+  }
+
+  Observation observe(long now) {
+    return new Observation(seconds -> last(seconds, now), waiting, instance.source().weight());
+  }
+
+  /** Like {@link #observe}, but includes the requests from before a trial. */
+  Observation observeAll(long now) {
+    return new Observation(
+        seconds -> last(seconds, usableAt, now), waiting, instance.source().weight());
+  }
+
+  RequestCounts last(int seconds, long now) {
+    return last(seconds, admittedAt, now);
+  }
+
+  private RequestCounts last(int seconds, long earliest, long now) {
+    // The half second keeps a sample in its window although samples are not exactly periodic.
+    return history.between(now - Math.min(now - earliest, seconds * SECOND - SECOND / 2), now);
+  }
+
+  boolean isOutlier() {
+    return evidence != null;
+  }
+
+  /** Returns whether the instance is an outlier that should get no requests now. */
+  boolean awaitsTrial() {
+    return isOutlier() && !isOnTrial;
+  }
+
+  boolean isTrialStarting(long now) {
+    return isOnTrial && now - admittedAt < MIN_TRIAL_NANOS;
+  }
+
+  void markOutlier(Evidence found, long now) {
+    evidence = found;
+    firstVerdictAt = now;
+    verdicts = now - lastVerdictAt > BACKOFF_RESET_NANOS ? 0 : verdicts;
+    scheduleTrial(now);
+  }
+
+  private void scheduleTrial(long now) {
+    isOnTrial = false;
+    lastVerdictAt = now;
+    retryAt = now + RETRY_DELAYS.get(verdicts);
+    verdicts = Math.min(verdicts + 1, RETRY_DELAYS.size() - 1);
+  }
+
+  /** Brings the next trial forward. */
+  void retrySoon() {
+    retryAt = lastVerdictAt + MIN_TRIAL_NANOS;
+  }
+
+  /** Starts or ends the trial of an outlier when that is due. */
+  void advanceTrial(Observation peers, long now) {
+    long age = now - admittedAt;
+    if (!isOnTrial) {
+      if (!isEjected) {
+        retrySoon(); // The instance gets requests anyway.
+      }
+      if (now - retryAt >= 0) {
+        isOnTrial = true;
+        admittedAt = now;
+        quietSince = now;
+      }
+    } else if (OutlierDetector.failsTrial(observe(now), peers)) {
+      scheduleTrial(now);
+    } else if (age >= MAX_TRIAL_NANOS
+        || (age >= MIN_TRIAL_NANOS
+            && history.between(admittedAt, now).completed().total() >= TRIAL_REQUESTS)) {
+      clear();
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.github.serfhandler.haproxy.traffic;
+
+/**
+ * The outcomes of the requests to an instance in some period. In TCP mode, a request is a
+ * connection. Immutable.
+ *
+ * @param succeeded the responses with a status below 500
+ * @param errors the failures that a client saw: a status of 500 or above, a timeout, an invalid
+ *     response or a failed connection
+ * @param redispatched the requests that the load balancer had to send to another instance
+ * @param unanswered the requests that were sent while the instance responded to none
+ */
+public record RequestCounts(long succeeded, long errors, long redispatched, long unanswered) {
+  public static final RequestCounts NONE = new RequestCounts(0, 0, 0, 0);
+
+  RequestCounts plus(RequestCounts other) {
+    return new RequestCounts(
+        succeeded + other.succeeded,
+        errors + other.errors,
+        redispatched + other.redispatched,
+        unanswered + other.unanswered);
+  }
+
+  RequestCounts minus(RequestCounts other) {
+    return new RequestCounts(
+        succeeded - other.succeeded,
+        errors - other.errors,
+        redispatched - other.redispatched,
+        unanswered - other.unanswered);
+  }
+
+  /** Returns the failures as clients saw them. */
+  FailureRate forClients() {
+    return new FailureRate(errors, succeeded + errors);
+  }
+
+  /** Returns the instance's failures among the requests that have ended. */
+  FailureRate completed() {
+    return forClients().plus(new FailureRate(redispatched, redispatched));
+  }
+
+  /** Like {@link #completed}, but the unanswered requests count as failures too. */
+  FailureRate withUnanswered() {
+    return completed().plus(new FailureRate(unanswered, unanswered));
+  }
+}

@@ -1,0 +1,140 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * A Serf query that asks load balancers about the requests to the nodes of a rolling update. The
+ * responses are lists of {@link RequestReport}. Immutable.
+ *
+ * <pre>{@code
+ * {"web2": [9000, 3000, "current"], "web1": [24000, 18000, "earlier"]}
+ * }</pre>
+ *
+ * <p>The query goes only to the nodes that have {@linkplain #markObserver identified themselves}
+ * during the reachability check, so an earlier release never receives it.
+ *
+ * @param nodes the updated nodes by name, most important first
+ */
+public record RequestQuery(Map<String, UpdatedNode> nodes) {
+  /** The name of the query. */
+  public static final String NAME = "service_requests";
+
+  /** Leaves room for the node filter within Serf's limit of 1,024 bytes. */
+  private static final int MAX_BYTES = 500;
+
+  private static final long MAX_MILLIS = Duration.ofDays(1).toMillis();
+
+  /** Released versions skip an entry of this length in a response about reachability. */
+  private static final JsonValue OBSERVER = JsonArray.ofTexts(List.of(NAME));
+
+  /** Whether a node belongs to the current batch or an earlier one, or has rolled back. */
+  public enum Phase {
+    CURRENT,
+    EARLIER,
+    ROLLED_BACK
+  }
+
+  /**
+   * The times of a node's update, as ages because clocks differ between nodes. Immutable.
+   *
+   * @param stagedMillis the time since the node applied the version
+   * @param warmMillis the time since its warm-up ended; negative until then
+   */
+  public record UpdatedNode(long stagedMillis, long warmMillis, Phase phase) {
+    boolean isWarm() {
+      return warmMillis >= 0;
+    }
+
+    long stagedAt(long now) {
+      return now - TimeUnit.MILLISECONDS.toNanos(stagedMillis);
+    }
+
+    long warmAt(long now) {
+      return now - TimeUnit.MILLISECONDS.toNanos(Math.max(0, warmMillis));
+    }
+  }
+
+  public RequestQuery {
+    nodes = Collections.unmodifiableMap(new LinkedHashMap<>(nodes));
+  }
+
+  /** Encodes as many nodes as fit. */
+  public byte[] payload() {
+    JsonObject.Builder json = JsonObject.builder();
+    int room = MAX_BYTES;
+    for (Map.Entry<String, UpdatedNode> entry : nodes.entrySet()) {
+      UpdatedNode node = entry.getValue();
+      JsonValue times =
+          JsonArray.of(
+              JsonValue.of(node.stagedMillis),
+              JsonValue.of(node.warmMillis),
+              JsonValue.of(node.phase.name().toLowerCase(Locale.ROOT)));
+      room -= (JsonValue.of(entry.getKey()).compact() + times.compact()).getBytes(UTF_8).length + 2;
+      if (room >= 0) {
+        json.put(entry.getKey(), times);
+      }
+    }
+    return json.build().compact().getBytes(UTF_8);
+  }
+
+  /**
+   * Parses a payload, which any member may have sent.
+   *
+   * @throws JsonException if it is invalid
+   */
+  public static RequestQuery parse(byte[] payload) {
+    Map<String, UpdatedNode> nodes = new LinkedHashMap<>();
+    JsonValue.parseMessage(payload)
+        .asObject()
+        .members()
+        .forEach(
+            (name, json) -> {
+              List<JsonValue> values = json.asArray().elements();
+              if (values.size() >= 3) {
+                nodes.put(
+                    name,
+                    new UpdatedNode(
+                        age(values.get(0)), age(values.get(1)), phase(values.get(2).asText())));
+              }
+            });
+    return new RequestQuery(nodes);
+  }
+
+  private static Phase phase(String word) {
+    return Stream.of(Phase.values())
+        .filter(one -> one.name().equalsIgnoreCase(word))
+        .findAny()
+        .orElse(Phase.EARLIER);
+  }
+
+  private static long age(JsonValue json) {
+    return Math.max(-1, Math.min(MAX_MILLIS, json.asLong()));
+  }
+
+  /** Adds to a response about reachability that its sender can respond to this query. */
+  public static byte[] markObserver(byte[] response) {
+    List<JsonValue> entries =
+        new ArrayList<>(JsonValue.parseMessage(response).asArray().elements());
+    entries.add(OBSERVER);
+    return JsonArray.of(entries).compact().getBytes(UTF_8);
+  }
+
+  /** Returns whether a valid response about reachability has the mark of {@link #markObserver}. */
+  public static boolean isFromObserver(byte[] response) {
+    return JsonValue.parseMessage(response).asArray().elements().contains(OBSERVER);
+  }
+}

@@ -1,0 +1,220 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
+import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
+import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * What load balancers have seen of one service during a batch of a rolling update. Immutable.
+ *
+ * <pre>{@code
+ * [["shop/web", "web2", "outlier", 11, 12, 11, 12, 1, 1, 0, 200, 0, 30]]
+ * }</pre>
+ *
+ * @param worst the updated node that looks worst, which may belong to an earlier batch
+ * @param seen the requests to the batch since it applied the version
+ * @param warm the requests to the batch since its warm-up ended, except at earlier outliers
+ * @param past the requests to the batch in the minutes before it applied the version
+ * @param others the requests to all other instances in the same period as {@code warm}
+ */
+public record RequestReport(
+    String service,
+    Finding worst,
+    FailureRate seen,
+    FailureRate warm,
+    FailureRate past,
+    FailureRate others) {
+  /** Serf's limit of 1,024 bytes includes the node name and some header fields. */
+  private static final int MAX_BYTES = 800;
+
+  private static final long MAX_COUNT = 1L << 40;
+  private static final int FIELDS = 13;
+  private static final List<Integer> PAST_SECONDS = List.of(300, 60, 15, 3);
+
+  /** The {@link FailureRate#evidenceAbove evidence} that an outlier is worse than it used to be. */
+  private static final double STRONG = 12;
+
+  /** The successful requests in a trial after which an outlier no longer blocks the update. */
+  private static final int MIN_SUCCESSES = 3;
+
+  /** A load balancer's verdict on an updated instance, from best to worst. */
+  public enum State {
+    NORMAL,
+    /** The instance responds to nothing, or is an outlier from before that is yet to be retried. */
+    UNDECIDED,
+    /** The instance became an outlier during its warm-up, and has not been cleared. */
+    SUSPECT,
+    /** The instance became an outlier with the update, and was still one after its warm-up. */
+    OUTLIER
+  }
+
+  /** The state of an instance, and its requests since its node applied the version. Immutable. */
+  public record Finding(String node, State state, FailureRate rate) {
+    private static final Finding NONE = new Finding("", State.NORMAL, FailureRate.NONE);
+    private static final Comparator<Finding> ORDER =
+        Comparator.comparing(Finding::state).thenComparingLong(one -> one.rate.failed());
+
+    private Finding worse(Finding other) {
+      return ORDER.compare(this, other) >= 0 ? this : other;
+    }
+  }
+
+  static RequestReport of(
+      String service, Collection<InstanceTraffic> instances, RequestQuery query, long now) {
+    Finding worst = Finding.NONE;
+    FailureRate seen = FailureRate.NONE;
+    FailureRate warm = FailureRate.NONE;
+    FailureRate past = FailureRate.NONE;
+    List<InstanceTraffic> peers = new ArrayList<>();
+    long period = 0;
+    for (InstanceTraffic one : instances) {
+      UpdatedNode node = query.nodes().get(one.instance.node());
+      Finding found = node == null ? Finding.NONE : finding(one, node, now);
+      if (node == null || node.phase() != Phase.CURRENT) {
+        peers.add(one);
+        worst = found.state == State.OUTLIER ? worst.worse(found) : worst;
+        continue;
+      }
+      worst = worst.worse(found);
+      seen = seen.plus(one.history.between(node.stagedAt(now), now).completed());
+      if (!wasOutlier(one, node, now)) {
+        warm = warm.plus(one.history.between(node.warmAt(now), now).completed());
+        past = past.plus(past(one, node, now));
+        period = Math.max(period, now - node.warmAt(now));
+      }
+    }
+    FailureRate others = FailureRate.NONE;
+    for (InstanceTraffic one : peers) {
+      others = others.plus(one.history.between(now - period, now).completed());
+    }
+    return new RequestReport(service, worst, seen, warm, past, others);
+  }
+
+  /** Prefers a shorter period if errors began in it, because the average would hide them. */
+  private static FailureRate past(InstanceTraffic one, UpdatedNode node, long now) {
+    long end = node.stagedAt(now);
+    return PAST_SECONDS.stream()
+        .map(seconds -> one.history.between(end - seconds * SECOND, end).completed())
+        .reduce(
+            (longer, recent) -> recent.failed() > 1 && recent.isFarAbove(longer) ? recent : longer)
+        .orElseThrow();
+  }
+
+  private static boolean wasOutlier(InstanceTraffic one, UpdatedNode node, long now) {
+    return one.isOutlier() && one.firstVerdictAt - node.stagedAt(now) < 0;
+  }
+
+  private static Finding finding(InstanceTraffic one, UpdatedNode node, long now) {
+    FailureRate rate = one.history.between(node.stagedAt(now), now).withUnanswered();
+    return new Finding(one.instance.node(), state(one, node, now), rate);
+  }
+
+  private static State state(InstanceTraffic one, UpdatedNode node, long now) {
+    Evidence evidence = one.evidence;
+    if (evidence == null) {
+      RequestCounts warm = one.history.between(node.warmAt(now), now);
+      return one.isHanging && warm.succeeded() == 0 ? State.UNDECIDED : State.NORMAL;
+    }
+    FailureRate past = past(one, node, now);
+    boolean isNew =
+        !wasOutlier(one, node, now)
+            && evidence.own().isFarAbove(past)
+            && (past.failed() == 0 || evidence.own().evidenceAbove(past) >= STRONG);
+    if (one.lastVerdictAt - node.warmAt(now) > 0
+        && one.history.between(node.warmAt(now), now).withUnanswered().failed() > 0) {
+      return isNew ? State.OUTLIER : State.NORMAL;
+    } else if (!one.awaitsTrial()
+        && one.last(OutlierDetector.LONGEST_WINDOW, now).succeeded() >= MIN_SUCCESSES) {
+      return State.NORMAL;
+    }
+    return isNew ? State.SUSPECT : State.UNDECIDED;
+  }
+
+  /** Combines the reports of two load balancers about the same service. */
+  public RequestReport plus(RequestReport other) {
+    return new RequestReport(
+        service,
+        worst.worse(other.worst),
+        seen.plus(other.seen),
+        warm.plus(other.warm),
+        past.plus(other.past),
+        others.plus(other.others));
+  }
+
+  /** Encodes as many reports as fit, worst first. */
+  public static byte[] payload(List<RequestReport> reports) {
+    List<RequestReport> ordered = new ArrayList<>(reports);
+    ordered.sort(
+        Comparator.comparing(RequestReport::worst, Finding.ORDER)
+            .thenComparingLong(one -> one.seen.total())
+            .reversed());
+    List<JsonValue> rows = new ArrayList<>();
+    int room = MAX_BYTES;
+    for (RequestReport report : ordered) {
+      JsonValue row = report.json();
+      room -= row.compact().getBytes(UTF_8).length + 1;
+      if (room >= 0) {
+        rows.add(row);
+      }
+    }
+    return JsonArray.of(rows).compact().getBytes(UTF_8);
+  }
+
+  private JsonValue json() {
+    List<JsonValue> values = new ArrayList<>();
+    values.add(JsonValue.of(service));
+    values.add(JsonValue.of(worst.node));
+    values.add(JsonValue.of(worst.state.name().toLowerCase(Locale.ROOT)));
+    for (FailureRate rate : List.of(worst.rate, seen, warm, past, others)) {
+      values.add(JsonValue.of(rate.failed()));
+      values.add(JsonValue.of(rate.total()));
+    }
+    return JsonArray.of(values);
+  }
+
+  /**
+   * Parses a response, which any member may have sent.
+   *
+   * @throws JsonException if it is invalid
+   */
+  public static List<RequestReport> parse(byte[] payload) {
+    return JsonValue.parseMessage(payload).asArray().elements().stream()
+        .map(row -> row.asArray().elements())
+        .filter(values -> values.size() >= FIELDS)
+        .map(RequestReport::parseRow)
+        .toList();
+  }
+
+  private static RequestReport parseRow(List<JsonValue> values) {
+    State state =
+        Stream.of(State.values())
+            .filter(one -> one.name().equalsIgnoreCase(values.get(2).asText()))
+            .findAny()
+            .orElse(State.NORMAL);
+    return new RequestReport(
+        SafeText.replace(values.get(0).asText(), ' '),
+        new Finding(values.get(1).asText(), state, rate(values, 3)),
+        rate(values, 5),
+        rate(values, 7),
+        rate(values, 9),
+        rate(values, 11));
+  }
+
+  private static FailureRate rate(List<JsonValue> values, int index) {
+    long total = Math.max(0, Math.min(MAX_COUNT, values.get(index + 1).asLong()));
+    return new FailureRate(Math.max(0, Math.min(total, values.get(index).asLong())), total);
+  }
+}

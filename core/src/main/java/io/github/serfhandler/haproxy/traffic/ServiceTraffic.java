@@ -1,0 +1,304 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static io.github.serfhandler.haproxy.traffic.OutlierDetector.LONGEST_WINDOW;
+import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector.Observation;
+import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
+import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Judges the requests that one load balancer sends to one service, and chooses the instances to
+ * eject. Thread-safe; no method blocks.
+ *
+ * <p>At most half of the usable instances are ejected, which is one of three and none of one. If
+ * peers leave rotation, outliers return as far as this limit requires.
+ *
+ * <p>The service as a whole is failing once more than half of its recent requests have failed, and
+ * until that share falls below a third.
+ */
+public final class ServiceTraffic {
+  private static final int MIN_FAILING_WINDOW = 6;
+  private static final int MIN_FAILING_REQUESTS = 20;
+  private static final int MIN_FAILURES = 10;
+
+  /** How long the history of an instance is kept while it is out of rotation. */
+  private static final long ABSENT_NANOS = 300 * SECOND;
+
+  private final String service;
+  private final boolean isSticky;
+  private final Map<Instance, InstanceTraffic> instances = new LinkedHashMap<>();
+  private boolean mayEject;
+  private FailureRate failing = FailureRate.NONE;
+  private FailureRate total = FailureRate.NONE;
+
+  /**
+   * Creates the state of a service without requests.
+   *
+   * @param service a name such as {@code shop/web}
+   * @param isSticky whether each client stays with one instance
+   */
+  public ServiceTraffic(String service, boolean isSticky) {
+    this.service = service;
+    this.isSticky = isSticky;
+  }
+
+  /**
+   * Adds a sample of each usable instance, and judges them.
+   *
+   * @param isEjecting whether outliers are ejected, rather than only reported
+   * @return the instances whose errors or silence justify an early health check
+   */
+  public synchronized List<Instance> record(
+      Map<Instance, Sample> samples, boolean isEjecting, long now) {
+    mayEject = isEjecting;
+    retain(samples.keySet());
+    samples.forEach(
+        (instance, sample) -> {
+          InstanceTraffic one =
+              instances.computeIfAbsent(instance, first -> new InstanceTraffic(first, now));
+          one.instance = instance;
+          one.record(sample, now);
+          total = total.plus(sample.ended().forClients());
+        });
+    instances.values().removeIf(one -> now - one.seenAt > ABSENT_NANOS);
+    findOutliers(now);
+    chooseEjected();
+    judgeService(now);
+    return select(
+            one -> one.isHanging || (one.isUsable && one.last(1, now).completed().share() >= 0.5))
+        .stream()
+        .map(one -> one.instance)
+        .toList();
+  }
+
+  /** Records that no instances but the given ones are usable. */
+  public synchronized void retain(Set<Instance> usable) {
+    select(one -> !usable.contains(one.instance)).forEach(InstanceTraffic::leave);
+    chooseEjected();
+  }
+
+  private List<InstanceTraffic> select(Predicate<InstanceTraffic> filter) {
+    List<InstanceTraffic> selected = new ArrayList<>(instances.values());
+    selected.removeIf(filter.negate());
+    return selected;
+  }
+
+  private void findOutliers(long now) {
+    Observation normal =
+        sum(select(one -> one.isUsable && !one.isOutlier()), one -> one.observe(now));
+    for (InstanceTraffic one : select(one -> one.isUsable)) {
+      Observation own = one.observe(now);
+      Observation peers = one.isOutlier() ? normal : normal.minus(own);
+      one.isHanging = one.isSilent(now) && OutlierDetector.hasBacklog(own, peers);
+      if (one.isOutlier()) {
+        one.advanceTrial(peers, now);
+      } else if (one.last(LONGEST_WINDOW / 3, now).withUnanswered().failed() > 0) {
+        OutlierDetector.detect(own, peers, isSticky).ifPresent(it -> one.markOutlier(it, now));
+      }
+    }
+  }
+
+  /** Each window is summed only once, so that the cost is linear in the number of instances. */
+  private static Observation sum(
+      List<InstanceTraffic> all, Function<InstanceTraffic, Observation> observer) {
+    List<Observation> parts = all.stream().map(observer).toList();
+    Map<Integer, RequestCounts> windows = new HashMap<>();
+    Function<Integer, RequestCounts> sum =
+        seconds -> {
+          RequestCounts counts = RequestCounts.NONE;
+          for (Observation part : parts) {
+            counts = counts.plus(part.last().apply(seconds));
+          }
+          return counts;
+        };
+    return new Observation(
+        seconds -> windows.computeIfAbsent(seconds, sum),
+        parts.stream().mapToLong(Observation::waiting).sum(),
+        parts.stream().mapToLong(Observation::weight).sum());
+  }
+
+  /** Ejects the worst outliers. One that is on trial keeps its place. */
+  private void chooseEjected() {
+    int room = mayEject ? select(one -> one.isUsable).size() / 2 : 0;
+    for (InstanceTraffic one : outliers()) {
+      one.isEjected = room-- > 0 && one.awaitsTrial();
+    }
+  }
+
+  /** Returns the outliers, worst first. */
+  private List<InstanceTraffic> outliers() {
+    List<InstanceTraffic> outliers = select(InstanceTraffic::isOutlier);
+    outliers.sort(
+        Comparator.comparingDouble(one -> -Objects.requireNonNull(one.evidence).own().share()));
+    return outliers;
+  }
+
+  private void judgeService(long now) {
+    List<InstanceTraffic> used = select(one -> one.isUsable && !one.isEjected);
+    Observation all = sum(used, one -> one.observeAll(now));
+    int window =
+        OutlierDetector.WINDOWS.stream()
+            .filter(seconds -> seconds >= MIN_FAILING_WINDOW)
+            .filter(
+                seconds -> all.last().apply(seconds).forClients().total() >= MIN_FAILING_REQUESTS)
+            .findFirst()
+            .orElse(LONGEST_WINDOW);
+    FailureRate rate = all.last().apply(window).forClients();
+    boolean isFailing =
+        failing.isEmpty()
+            ? rate.failed() >= MIN_FAILURES
+                && IntStream.range(0, 3)
+                    .allMatch(i -> all.third(window, i).forClients().share() > 0.5)
+            : 3 * rate.failed() > rate.total();
+    failing = isFailing ? rate : FailureRate.NONE;
+    for (InstanceTraffic one : used) {
+      if (isFailing && one.last(window, now).forClients().share() > 0.5) {
+        one.failingUntil = now + LONGEST_WINDOW * SECOND;
+      }
+    }
+  }
+
+  /** Returns the instances that must get no requests now. */
+  public synchronized Set<Instance> ejected() {
+    return select(one -> one.isEjected).stream()
+        .map(one -> one.instance)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns the outliers, and the instances that have made the service fail within the last minute.
+   * That is long enough to compare the latter with peers from other zones.
+   */
+  public synchronized List<Instance> impaired(long now) {
+    return select(one -> one.isOutlier() || one.failingUntil - now > 0).stream()
+        .map(one -> one.instance)
+        .toList();
+  }
+
+  /** Returns whether a verdict is in force, so that samples are needed even without requests. */
+  public synchronized boolean hasVerdict() {
+    return !failing.isEmpty() || !select(one -> one.isOutlier() || one.isHanging).isEmpty();
+  }
+
+  /** Returns whether a trial has just begun, so that frequent samples would limit its damage. */
+  public synchronized boolean isTrialStarting(long now) {
+    return mayEject && !select(one -> one.isTrialStarting(now)).isEmpty();
+  }
+
+  /** Returns whether the service runs on one of the nodes, and has had requests recently. */
+  public synchronized boolean isObservedOn(Set<String> nodes, long now) {
+    return instances.keySet().stream().anyMatch(one -> nodes.contains(one.node()))
+        && instances.values().stream()
+            .anyMatch(
+                one -> !one.history.between(now - ABSENT_NANOS, now).equals(RequestCounts.NONE));
+  }
+
+  /**
+   * Returns the requests for the health gate of a rolling update. An outlier whose node has changed
+   * since its last verdict gets a trial soon, and a rollback ends the verdicts that the update
+   * caused.
+   */
+  public synchronized RequestReport report(RequestQuery query, long now) {
+    for (InstanceTraffic one : instances.values()) {
+      UpdatedNode node = query.nodes().get(one.instance.node());
+      if (node != null && node.phase() == Phase.ROLLED_BACK) {
+        one.forgetSince(node.stagedAt(now));
+      } else if (node != null && node.isWarm() && node.warmAt(now) - one.lastVerdictAt > 0) {
+        one.retrySoon();
+      }
+    }
+    return RequestReport.of(service, instances.values(), query, now);
+  }
+
+  /** Returns one problem for all outliers, and one if the service as a whole is failing. */
+  public synchronized List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(0);
+    if (!failing.isEmpty()) {
+      problems.add(
+          Problem.critical(ProblemCode.REQUESTS_FAILING, "most requests to " + service + " fail")
+              .because("HAProxy saw " + failing + " fail")
+              .fix("see the application's log, and check the services that it depends on")
+              .naming(service));
+    }
+    List<InstanceTraffic> outliers = outliers();
+    if (!outliers.isEmpty()) {
+      problems.add(outlierProblem(outliers));
+    }
+    return problems;
+  }
+
+  private Problem outlierProblem(List<InstanceTraffic> outliers) {
+    String nodes =
+        Names.of(outliers.stream().map(one -> one.instance.node()).distinct().sorted().toList());
+    InstanceTraffic worst = outliers.get(0);
+    Evidence evidence = Objects.requireNonNull(worst.evidence);
+    int room = select(one -> one.isUsable).size() / 2;
+    String action =
+        !mayEject
+            ? "ejection is off"
+            : outliers.size() > room
+                ? "%d of %d outliers ejected, so that half of the instances remain"
+                    .formatted(room, outliers.size())
+                : "ejected on this load balancer until a retry succeeds";
+    return Problem.warning(
+            ProblemCode.INSTANCE_OUTLIER, "requests to %s fail on %s".formatted(service, nodes))
+        .because(
+            "HAProxy saw %s fail at %s:%d, and %s at its peers (%s)"
+                .formatted(
+                    evidence.own(),
+                    worst.instance.node(),
+                    worst.instance.port(),
+                    evidence.peers(),
+                    action))
+        .fix("see the application's log on " + nodes)
+        .naming(service);
+  }
+
+  /**
+   * Adds the metrics of the service.
+   *
+   * @param file the path of the generated file, which distinguishes load balancers on one node
+   */
+  public synchronized void collect(String file, MetricSink sink) {
+    String[] labels = {"service", service, "file", file};
+    sink.counter(
+        "serf_handler_haproxy_requests_total",
+        "Requests that HAProxy has sent to the instances of a service.",
+        total.total(),
+        labels);
+    sink.counter(
+        "serf_handler_haproxy_requests_failed_total",
+        "Requests that have failed at the instances of a service.",
+        total.failed(),
+        labels);
+    sink.gauge(
+        "serf_handler_haproxy_outliers",
+        "Instances that fail far more requests than their peers.",
+        outliers().size(),
+        labels);
+    sink.gauge(
+        "serf_handler_haproxy_ejected",
+        "Outliers that get no requests from this HAProxy.",
+        ejected().size(),
+        labels);
+  }
+}

@@ -1,0 +1,212 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
+import io.github.serfhandler.json.JsonObject;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the real coordinator and a simulated load balancer. The health checks always pass. */
+class RequestGateTest {
+  private SimulatedRollout cluster;
+  private SimulatedBalancer balancer;
+  private SimulatedHost host;
+  private long version = SimulatedRollout.NEW.number();
+  private final Map<Integer, Long> stagedAt = new HashMap<>();
+
+  private void start(int instances, double rate) {
+    cluster = new SimulatedRollout(instances, 1, 1);
+    cluster.shortestRestart = 0;
+    cluster.longestRestart = 1;
+    balancer = new SimulatedBalancer(instances, rate);
+    host = new SimulatedHost("node0", cluster);
+    host.balancer = query -> Optional.of(balancer.traffic.report(query, cluster.now));
+    pass(Duration.ofMinutes(1));
+  }
+
+  private void pass(Duration time) {
+    cluster.runTo(cluster.now + time.toNanos());
+    balancer.runTo(cluster.now);
+  }
+
+  private boolean isUpdated(int instance) {
+    return cluster.nodes.get(instance).isTrying();
+  }
+
+  private long secondsUpdated(int instance) {
+    return (balancer.now - stagedAt.computeIfAbsent(instance, first -> balancer.now)) / SECOND;
+  }
+
+  private RolloutCoordinator update() throws InterruptedException {
+    return update(Rollout.SOAK);
+  }
+
+  private RolloutCoordinator update(Duration soak) throws InterruptedException {
+    Update update =
+        Update.of(SimulatedRollout.KEY, ++version, JsonObject.builder().put("v", version).build());
+    RolloutCoordinator coordinator =
+        RolloutCoordinator.of(
+            host,
+            new RolloutCoordinator.Options(
+                soak, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty()),
+            new RolloutCoordinator.Observer() {},
+            update);
+    for (Optional<Duration> pause = coordinator.step();
+        pause.isPresent();
+        pause = coordinator.step()) {
+      pass(pause.get());
+    }
+    if (coordinator.rollout().failure().isEmpty()) {
+      cluster.nodes.forEach(node -> node.publish(update.version()));
+    }
+    return coordinator;
+  }
+
+  private void assertRolledBackAtTheCanary(RolloutCoordinator coordinator) {
+    assertThat(coordinator.rollout().failure().orElse("published"))
+        .contains("HAProxy on node0 saw");
+    assertThat(cluster.tried).hasSize(1).noneMatch(SimulatedNode::isTrying);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, 3, 1, true",
+    "3, 3, 1, false",
+    "3, 30, 0.3, true",
+    "3, 3000, 1, true",
+    "10, 3, 1, true",
+    "2, 3, 1, true",
+    "1, 3, 1, true"
+  })
+  void rollsBackABadValueAtTheCanary(int instances, int rate, double errors, boolean isEjecting)
+      throws Exception {
+    start(instances, rate);
+    balancer.isEjecting = isEjecting;
+    balancer.errors = instance -> isUpdated(instance) ? errors : 0;
+    assertRolledBackAtTheCanary(update());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 300})
+  void rollsBackAValueWithWhichRequestsHang(int rate) throws Exception {
+    start(3, rate);
+    balancer.delays = instance -> isUpdated(instance) ? 1 : 0;
+    assertRolledBackAtTheCanary(update());
+  }
+
+  @Test
+  void waitsForTheWarmUpEvenWithAShortSoakTime() throws Exception {
+    start(3, 30);
+    balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
+    assertRolledBackAtTheCanary(update(Duration.ofSeconds(1)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, 10", "3, 8", "30, 0"})
+  void stopsASecondBadValueAtTheSameCanary(int rate, int pause) throws Exception {
+    start(3, rate);
+    balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
+    assertRolledBackAtTheCanary(update());
+    pass(Duration.ofSeconds(pause));
+    assertRolledBackAtTheCanary(update());
+    pass(Duration.ofSeconds(15));
+    assertThat(balancer.problems()).isEmpty();
+  }
+
+  @Test
+  void doesNotPassAnEjectedCanaryForLackOfRequests() throws Exception {
+    start(3, 30);
+    balancer.errors =
+        instance -> {
+          balancer.rate = balancer.everEjected.isEmpty() ? 30 : 0;
+          return isUpdated(instance) ? 1 : 0;
+        };
+    assertRolledBackAtTheCanary(update());
+  }
+
+  @Test
+  void rollsBackIfAnEarlierBatchFailsLater() throws Exception {
+    start(4, 30);
+    balancer.errors = instance -> isUpdated(instance) && secondsUpdated(instance) > 15 ? 1 : 0;
+    assertThat(update().rollout().failedBatch().map(Rollout.FailedBatch::batch)).contains(1);
+    assertThat(cluster.tried).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 30, 3000})
+  void acceptsErrorsDuringAWarmUp(int rate) throws Exception {
+    start(3, rate);
+    balancer.errors = instance -> isUpdated(instance) && secondsUpdated(instance) < 4 ? 1 : 0;
+    assertThat(update().rollout().failure()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 1, 3", "3, 1, 300", "30, 1, 10", "30, 0.3, 300", "30, 0.15, 300", "3, 0.3, 300"})
+  void acceptsErrorsFromBeforeTheUpdate(int rate, double errors, int seconds) throws Exception {
+    for (int broken : List.of(0, 1, 2)) {
+      start(3, rate);
+      balancer.errors = instance -> instance == broken ? errors : 0;
+      pass(Duration.ofSeconds(seconds));
+      for (int i = 0; i < 20; i++) {
+        assertThat(update().rollout().failure()).isEmpty();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 0.5", "3, 1", "3000, 0.5", "3000, 1"})
+  void acceptsASharedOutageThatBeginsWithTheUpdate(int rate, double errors) throws Exception {
+    start(3, rate);
+    balancer.errors = instance -> cluster.tried.isEmpty() ? 0 : errors;
+    assertThat(update().rollout().failure()).isEmpty();
+  }
+
+  @Test
+  void countsTheRequestsOfEachBatch() throws Exception {
+    start(3, 30);
+    RolloutCoordinator coordinator = update();
+    assertThat(coordinator.rollout().batches())
+        .hasSize(3)
+        .map(coordinator::requests)
+        .allMatch(seen -> seen.failed() == 0 && seen.total() >= 100 && seen.total() <= 140);
+  }
+
+  @Test
+  void countsNoRequestsIfTheLoadBalancerDoesNotRespond() throws Exception {
+    start(3, 30);
+    host.balancer = query -> Optional.empty();
+    RolloutCoordinator coordinator = update();
+    assertThat(coordinator.rollout().batches())
+        .hasSize(3)
+        .map(coordinator::requests)
+        .containsOnly(FailureRate.NONE);
+  }
+
+  /**
+   * Updates follow each other for a day. The shared error rate jumps every 100 s, from 0 to 70 %.
+   */
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(ints = {3, 30, 3000})
+  void neitherEjectsNorRollsBackEqualInstancesForADay(int rate) throws Exception {
+    start(3, rate);
+    balancer.errors = instance -> (double) (balancer.now / (100 * SECOND) * 3 % 8) / 10;
+    while (cluster.now < Duration.ofDays(1).toNanos()) {
+      assertThat(update().rollout().failure()).isEmpty();
+    }
+    assertThat(balancer.everEjected).isEmpty();
+  }
+}

@@ -1,0 +1,152 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.problem.ProblemCode;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ServiceTrafficTest {
+  private static SimulatedBalancer steady(int instances, int rate) {
+    SimulatedBalancer balancer = new SimulatedBalancer(instances, rate);
+    balancer.run(60);
+    return balancer;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 30, 3000})
+  void keepsRequestsAwayFromAnOutlierUntilItIsRepaired(int rate) {
+    SimulatedBalancer balancer = steady(3, rate);
+    balancer.errors = instance -> instance == 0 ? 1 : 0;
+    balancer.run(10);
+    balancer.sent = 0;
+    balancer.failed = 0;
+    for (int i = 0; i < 600; i++) {
+      assertThat(balancer.problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
+      balancer.run(1);
+    }
+    assertThat(balancer.failed).isPositive().isLessThan(balancer.sent / 100);
+    assertThat(balancer.everEjected).containsExactly("node0");
+    assertThat(balancer.suspects).containsExactly("node0");
+
+    balancer.errors = instance -> 0;
+    balancer.run(75);
+    assertThat(balancer.ejected()).isEmpty();
+    assertThat(balancer.problems()).isEmpty();
+  }
+
+  @Test
+  void namesTheInstanceAndTheCounts() {
+    SimulatedBalancer balancer = steady(3, 30);
+    balancer.errors = instance -> instance == 0 ? 1 : 0;
+    balancer.run(5);
+    assertThat(balancer.traffic.problems())
+        .singleElement()
+        .hasToString(
+            "requests to shop/web fail on node0: HAProxy saw 30 of 30 requests fail at node0:80, and"
+                + " 0 of 60 requests at its peers (ejected on this load balancer until a retry"
+                + " succeeds); see the application's log on node0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 300})
+  void ejectsAnInstanceThatHangs(int rate) {
+    SimulatedBalancer balancer = steady(3, rate);
+    balancer.delays = instance -> instance == 1 ? 1 : 0;
+    balancer.run(2);
+    assertThat(balancer.suspects).containsExactly("node1");
+    balancer.run(8);
+    assertThat(balancer.ejected()).containsExactly("node1");
+    balancer.run(15);
+    assertThat(balancer.ejected()).as("after a failed trial").containsExactly("node1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1, 0", "2, 1, 1", "2, 2, 0", "3, 2, 1", "4, 2, 2", "5, 4, 2", "5, 5, 0"})
+  void ejectsAtMostHalf(int instances, int broken, int ejected) {
+    SimulatedBalancer balancer = steady(instances, 300);
+    balancer.errors = instance -> instance < broken ? 1 : 0;
+    balancer.run(120);
+    assertThat(balancer.everEjected).hasSize(ejected);
+    assertThat(balancer.problems()).isNotEmpty();
+  }
+
+  @Test
+  void returnsAnOutlierAtOnceIfItIsTheLastInstance() {
+    SimulatedBalancer balancer = steady(2, 30);
+    balancer.errors = instance -> instance == 0 ? 1 : 0;
+    balancer.run(5);
+    assertThat(balancer.ejected()).containsExactly("node0");
+    balancer.traffic.retain(balancer.traffic.ejected());
+    assertThat(balancer.ejected()).isEmpty();
+  }
+
+  @Test
+  void reportsAnOutlierWithoutInterruptionIfEjectionIsOff() {
+    SimulatedBalancer balancer = steady(3, 30);
+    balancer.isEjecting = false;
+    balancer.errors = instance -> instance == 0 ? 0.3 : 0;
+    balancer.run(15);
+    for (int i = 0; i < 300; i++) {
+      balancer.run(1);
+      assertThat(balancer.problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
+    }
+    assertThat(balancer.everEjected).isEmpty();
+    balancer.errors = instance -> 0;
+    balancer.run(15);
+    assertThat(balancer.problems()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 3", "3, 3", "3, 3000"})
+  void reportsASharedOutageWhileItLasts(int instances, int rate) {
+    SimulatedBalancer balancer = steady(instances, rate);
+    balancer.errors = instance -> 1;
+    balancer.run(10);
+    assertThat(balancer.problems()).containsExactly(ProblemCode.REQUESTS_FAILING);
+    assertThat(balancer.traffic.impaired(balancer.now)).hasSize(instances);
+    balancer.errors = instance -> 0;
+    balancer.run(10);
+    assertThat(balancer.problems()).isEmpty();
+    assertThat(balancer.everEjected).isEmpty();
+    balancer.run(60);
+    assertThat(balancer.traffic.impaired(balancer.now)).isEmpty();
+  }
+
+  @Test
+  void endsItsVerdictsWhenTheRequestsStop() {
+    SimulatedBalancer balancer = steady(5, 30);
+    balancer.errors = instance -> instance < 4 ? 1 : 0;
+    balancer.run(60);
+    assertThat(balancer.problems()).hasSize(2);
+    balancer.rate = 0;
+    balancer.run(130);
+    assertThat(balancer.traffic.hasVerdict()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 0.1", "3, 0.5", "3, 1", "30, 0.9", "30, 1"})
+  void acceptsLongPollsAlsoAtANewInstance(int rate, double share) {
+    SimulatedBalancer balancer = new SimulatedBalancer(3, rate);
+    balancer.delays = instance -> share;
+    balancer.outOfRotation.add(2);
+    balancer.run(120);
+    balancer.outOfRotation.clear();
+    balancer.run(7200);
+    assertThat(balancer.everEjected).isEmpty();
+  }
+
+  @Test
+  void keepsExactSumsWhileItThinsOutTheHistory() {
+    RequestHistory history = new RequestHistory();
+    long second = RequestHistory.SECOND;
+    for (int i = 1; i <= 1000; i++) {
+      history.add(new RequestCounts(1, 0, 0, 0), i * second);
+    }
+    assertThat(history.between(940 * second, 1000 * second).succeeded()).isEqualTo(60);
+    assertThat(history.between(750 * second, 810 * second).succeeded()).isBetween(45L, 75L);
+    assertThat(history.between(0, 600 * second)).isEqualTo(RequestCounts.NONE);
+  }
+}
