@@ -168,7 +168,7 @@ class FailingRequestsIT {
     assertThat(HOSTS.get(1).command("why", "shop/web").out())
         .contains("lb1: " + text, "3 of 3 in rotation");
     assertThat(balancer.run("exec curl -sSf 127.0.0.1:8500/metrics"))
-        .containsPattern("serf_handler_haproxy_outliers\\{.*shop/web.*} 1");
+        .containsPattern("serf_handler_haproxy_outliers\\{.*web.*} 1");
     Waiting.until(
         "the history",
         () -> assertThat(balancer.command("history", "shop/web").out()).contains(text));

@@ -279,7 +279,8 @@ public final class ServiceTraffic {
    * @param file the path of the generated file, which distinguishes load balancers on one node
    */
   public synchronized void collect(String file, MetricSink sink) {
-    String[] labels = {"service", service, "file", file};
+    String[] names = service.split("/", 2);
+    String[] labels = {"product", names[0], "service", names[1], "file", file};
     sink.counter(
         "serf_handler_haproxy_requests_total",
         "Requests that HAProxy has sent to the instances of a service.",
