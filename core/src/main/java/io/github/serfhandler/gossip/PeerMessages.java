@@ -88,7 +88,7 @@ public final class PeerMessages {
     receivers.put(topic, receiver);
   }
 
-  /** Sends a message to a member. May wait for the local Serf agent, but never for that member. */
+  /** Sends a message to a member. Does not block. */
   public void send(String to, String topic, JsonValue body) {
     Snapshot seen = snapshot;
     JsonObject json =

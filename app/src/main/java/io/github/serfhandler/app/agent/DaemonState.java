@@ -12,6 +12,7 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.registry.CheckRequests;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.time.Clock;
 import java.util.Random;
@@ -61,5 +62,9 @@ record DaemonState(
         history,
         new ChangeRecorder(history),
         Watchdog.ofThisProcess());
+  }
+
+  CheckRequests checkRequests() {
+    return services.checkRequests();
   }
 }

@@ -47,12 +47,14 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
     LocalServices services = context.state().services();
     services.attach(
         new LocalServices.Records(exchange.local(), context.records(), this::hasLegacyNodes));
+    services.checkRequests().attach(peers);
     registry.lifecycle.add(
         Part.RECORDS,
         () -> {
           connection.onDirectMessage(() -> {}, payload -> {});
           exchange.close();
           services.attach(null);
+          services.checkRequests().attach(PeerMessages.none());
           messages.close();
         });
     connection.onDirectMessage(

@@ -158,7 +158,7 @@ public record CheckSpec(
     return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 
-  /** Returns whether the user has chosen {@code fall}, so that it applies to a closed port too. */
+  /** Returns whether the user has chosen {@code fall}, so that the check keeps its interval. */
   public boolean hasExplicitFall() {
     return fall != DEFAULT_FALL || options.hasExplicitFall();
   }

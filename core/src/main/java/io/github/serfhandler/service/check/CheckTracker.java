@@ -25,7 +25,13 @@ import org.jspecify.annotations.Nullable;
  * <p>If the service's port is {@linkplain #seePort watched}, a closed port makes the check critical
  * at once, see {@link QuickRuns}. Until {@code fall} regular runs would have failed, but at most
  * for 30 s, the service {@linkplain #mayBeRestarting may be restarting}. That does not apply from
- * the third time in a row that its port closes within a minute of its recovery.
+ * the third time in a row that it fails within a minute of its recovery.
+ *
+ * <p>Unless the user has set {@code fall}, a suspicion brings the next run forward: a failure is
+ * confirmed at intervals of one second, and a load balancer can {@linkplain #request request} a
+ * run. For example, a check with the defaults that fails at 12:00:00 is critical at 12:00:02.
+ * Regular runs would have overlooked an outage of less than 20 s. For that long, the failure
+ * {@linkplain #mayBeTransient may be transient}, and the check runs every 2 s to notice its end.
  */
 public final class CheckTracker {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
@@ -33,6 +39,17 @@ public final class CheckTracker {
   private static final long MAX_RESTART_NANOS = Duration.ofSeconds(30).toNanos();
   private static final long STABLE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MAX_QUICK_RESTARTS = 2;
+
+  /** The minimum time from the start of a run to the start of one that is brought forward. */
+  private static final long QUICK_INTERVAL_NANOS = MIN_PAUSE.toNanos();
+
+  /** The minimum time from the end of a slow run to the start of one that is brought forward. */
+  private static final long QUICK_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
+
+  private static final long TRANSIENT_PAUSE_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** The maximum number of runs per interval that requests can cause. */
+  private static final int REQUESTED_RUNS = 4;
 
   private enum Phase {
     /** The service is new or was restarted, and the check has had no result since. */
@@ -122,11 +139,27 @@ public final class CheckTracker {
   /** Until when a closed port may be due to a restart; null if it is not closed, or no longer. */
   private @Nullable Long restartEnd;
 
-  /** Whether a closed port has caused the current status, without {@code fall} failed runs. */
+  /** Whether the check has become critical before {@code fall} regular runs could fail. */
   private boolean hasFailedEarly;
 
   private int quickRestarts;
   private boolean isTargetRestarting;
+  private boolean isTargetTransient;
+
+  /** Until when an early failure may be transient; null if there is none, or no longer. */
+  private @Nullable Long transientEnd;
+
+  /** When the first of the current consecutive failed runs began; null after a success. */
+  private @Nullable Long failingSince;
+
+  /** The time from {@link #failingSince} to the start of the last failed run, in nanoseconds. */
+  private long failingNanos;
+
+  /** Whether a run has been requested since the last one began. */
+  private boolean isRequested;
+
+  /** Whether the last result was a success after fewer than {@code fall} failures. */
+  private boolean hasJustRecovered;
 
   public CheckTracker(
       CheckSpec spec, String serviceId, HealthStatus status, Instant time, long now) {
@@ -136,6 +169,7 @@ public final class CheckTracker {
     this.since = time;
     this.changed = now;
     this.resultAt = now;
+    this.startedAt = now;
     this.phase =
         !spec.isActive() || status.compareTo(HealthStatus.WARNING) <= 0
             ? Phase.SETTLED
@@ -240,9 +274,27 @@ public final class CheckTracker {
     return restartEnd != null || isTargetRestarting;
   }
 
-  /** Notes whether the target of this alias may be restarting, and returns whether that is new. */
-  public boolean setTargetRestarting(boolean isRestarting) {
-    boolean isChanged = isRestarting != isTargetRestarting;
+  /** Returns whether the check is critical, but regular runs alone would not have shown it yet. */
+  public boolean mayBeTransient() {
+    return mayBeRestarting() || transientEnd != null || isTargetTransient;
+  }
+
+  /** Like {@link #mayBeTransient()}, for a caller that shortens the interval to this many ns. */
+  public boolean mayBeTransient(long interval) {
+    return mayBeRestarting()
+        || (transientEnd != null && failingNanos < (spec.fall() - 1) * interval);
+  }
+
+  /**
+   * Notes whether the failure of this alias's target may end soon, and returns whether that is new.
+   *
+   * @param target null if the target does not exist
+   */
+  public boolean seeTarget(@Nullable ServiceChecks target) {
+    boolean isRestarting = target != null && target.mayBeRestarting();
+    boolean isTransient = target != null && target.mayBeTransient();
+    boolean isChanged = isRestarting != isTargetRestarting || isTransient != isTargetTransient;
+    isTargetTransient = isTransient;
     isTargetRestarting = isRestarting;
     return isChanged;
   }
@@ -250,6 +302,7 @@ public final class CheckTracker {
   /** Records the start of a run. */
   public void start(long now) {
     isQuickRun = due - now > 0;
+    isRequested = false;
     isRunning = true;
     startedAt = now;
   }
@@ -293,6 +346,37 @@ public final class CheckTracker {
             ? now + startupBackoff.next().toNanos()
             : due + spec.period().toNanos();
     due = next - now > 0 ? next : now;
+    bringForward(now);
+  }
+
+  /**
+   * Requests a run of a healthy check, at the earliest a quarter of the interval after the last
+   * one. A check that has just recovered waits for its regular run, because frequent runs would
+   * turn sporadic failures into {@code fall} consecutive ones.
+   */
+  public void request(long now) {
+    isRequested = true;
+    bringForward(now);
+  }
+
+  private void bringForward(long now) {
+    if (isRunning || !spec.isActive() || spec.hasExplicitFall() || !problem.isEmpty()) {
+      return;
+    }
+    boolean isHealthy = isSettledAndHealthy();
+    if (oppositeResults > 0 && (isHealthy || transientEnd != null)) {
+      runAfter(QUICK_PAUSE_NANOS, now);
+    } else if (transientEnd != null) {
+      runAfter(TRANSIENT_PAUSE_NANOS, now);
+    } else if (isRequested && isHealthy && !hasJustRecovered) {
+      runAfter(Math.max(QUICK_PAUSE_NANOS, spec.period().toNanos() / REQUESTED_RUNS), now);
+    }
+  }
+
+  /** Schedules a run for the given nanoseconds after the last result, unless one is due sooner. */
+  private void runAfter(long pause, long now) {
+    long wait = Math.max(resultAt + pause - now, startedAt + QUICK_INTERVAL_NANOS - now);
+    runWithin(now, Math.max(0, wait));
   }
 
   /** Returns the nanoseconds until the next run is due or the TTL expires. */
@@ -317,9 +401,9 @@ public final class CheckTracker {
 
   /**
    * Returns how much later the same check on another node may detect the same failure, in
-   * nanoseconds: two intervals, plus those that a closed port has saved here. The observed interval
-   * applies if runs take longer than the configured one, and for a TTL check, which detects any
-   * failure within its TTL.
+   * nanoseconds: two intervals, plus those that an early failure has saved here. The observed
+   * interval applies if runs take longer than the configured one, and for a TTL check, which
+   * detects any failure within its TTL.
    */
   public long detectionSpread() {
     long period = spec.period().toNanos();
@@ -351,8 +435,22 @@ public final class CheckTracker {
       return;
     }
     boolean wasHealthy = isSettledAndHealthy();
+    long healthyNanos = now - changed;
     if (!(isQuickRun && wasHealthy && result.fails())) {
       apply(result, time, now);
+    }
+    if (wasHealthy && status == HealthStatus.CRITICAL && failsEarly()) {
+      hasFailedEarly = true;
+      transientEnd = toleranceEnd(healthyNanos, spec.fall() - 1, now);
+    } else if (transientEnd != null
+        && (status != HealthStatus.CRITICAL || (result.fails() && transientEnd - now <= 0))) {
+      transientEnd = null;
+    }
+    if (runs != null && transientEnd != null && result.isRefused()) {
+      // An application may respond with errors while it shuts down for a restart.
+      transientEnd = null;
+      restartEnd = now + toleranceNanos(spec.fall());
+      isPortOpen = false;
     }
     if (runs != null && status == HealthStatus.CRITICAL) {
       runs.stillCritical(result, now);
@@ -364,10 +462,24 @@ public final class CheckTracker {
     }
   }
 
+  private boolean failsEarly() {
+    return spec.isActive()
+        && !spec.hasExplicitFall()
+        && spec.period().toNanos() > QUICK_INTERVAL_NANOS;
+  }
+
+  /** Counts an early failure, and returns until when it is tolerated; null if it is not. */
+  private @Nullable Long toleranceEnd(long healthyNanos, int intervals, long now) {
+    quickRestarts = healthyNanos < STABLE_NANOS ? quickRestarts + 1 : 1;
+    return quickRestarts > MAX_QUICK_RESTARTS ? null : (Long) (now + toleranceNanos(intervals));
+  }
+
+  private long toleranceNanos(int intervals) {
+    return Math.min(MAX_RESTART_NANOS, intervals * spec.period().toNanos());
+  }
+
   private void portClosed(CheckResult result, Instant time, long now) {
-    quickRestarts = now - changed < STABLE_NANOS ? quickRestarts + 1 : 1;
-    long restartTime = Math.min(MAX_RESTART_NANOS, spec.fall() * spec.period().toNanos());
-    restartEnd = quickRestarts > MAX_QUICK_RESTARTS ? null : (Long) (now + restartTime);
+    restartEnd = toleranceEnd(now - changed, spec.fall(), now);
     isPortOpen = false; // The watch may have missed a short outage.
     problem = "";
     set(HealthStatus.CRITICAL, result.output(), time, now);
@@ -387,6 +499,10 @@ public final class CheckTracker {
     }
     boolean fails = result.status() == HealthStatus.CRITICAL;
     passedAt = fails ? passedAt : (Long) (spec.isActive() ? startedAt : now);
+    hasJustRecovered = !fails && oppositeResults > 0 && isSettledAndHealthy();
+    long firstFailure = failingSince == null ? startedAt : failingSince;
+    failingSince = fails ? (Long) firstFailure : null;
+    failingNanos = fails ? startedAt - firstFailure : 0;
     if (status == HealthStatus.PENDING
         || !spec.isActive()
         || phase != Phase.SETTLED

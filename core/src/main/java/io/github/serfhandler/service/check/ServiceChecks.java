@@ -117,6 +117,13 @@ public final class ServiceChecks {
             .allMatch(check -> check.status() != HealthStatus.CRITICAL || check.mayBeRestarting());
   }
 
+  /** Returns whether the service is unhealthy, but regular runs would not have shown it yet. */
+  boolean mayBeTransient() {
+    return worst() == HealthStatus.CRITICAL
+        && checks.values().stream()
+            .allMatch(check -> check.status() != HealthStatus.CRITICAL || check.mayBeTransient());
+  }
+
   /** Reruns the failing checks immediately, because the service may have been restarted. */
   public void retry(long now) {
     checks.values().stream()
@@ -158,10 +165,12 @@ public final class ServiceChecks {
     CheckState old = check.state();
     boolean wasAwaited = isStartingAfterDrain();
     boolean mayHaveBeenRestarting = check.mayBeRestarting();
+    boolean mayHaveBeenTransient = check.mayBeTransient();
     check.record(result, time, now);
     settle();
     return wasAwaited
         || mayHaveBeenRestarting != check.mayBeRestarting()
+        || mayHaveBeenTransient != check.mayBeTransient()
         || !check.state().equals(old);
   }
 
@@ -181,7 +190,7 @@ public final class ServiceChecks {
     }
     boolean isExpected =
         fails
-            && (mayBeRestarting()
+            && (mayBeTransient()
                 || checks.values().stream().anyMatch(CheckTracker::failsBeforeFirstSuccess));
     return isDamped && damper.update(fails, isExpected, now) && !fails;
   }

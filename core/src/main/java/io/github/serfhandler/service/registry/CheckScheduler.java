@@ -1,5 +1,6 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
@@ -209,12 +210,22 @@ final class CheckScheduler {
     }
   }
 
+  /** Requests a run of the checks of an instance; see {@link CheckTracker#request}. */
+  void request(ServiceRegistration instance) {
+    long now = nanoTime.getAsLong();
+    for (Registration one : services.index().named(instance.product() + "/" + instance.service())) {
+      if (one.overlaps(instance)) {
+        one.checks.all().forEach(check -> check.request(now));
+      }
+    }
+  }
+
   /** Returns the checks that are currently pending or critical. */
   Set<String> failing() {
     Set<String> failing = new HashSet<>();
     all()
         .filter(check -> check.status().compareTo(HealthStatus.PENDING) >= 0)
-        .filter(check -> !check.mayBeRestarting())
+        .filter(check -> !check.mayBeTransient())
         .forEach(check -> failing.add(name(check)));
     return failing;
   }
@@ -239,7 +250,7 @@ final class CheckScheduler {
         if (check.status() == HealthStatus.CRITICAL) {
           String output = check.state().output();
           return new HealthGate.Result(
-              hasPassed && !check.mayBeRestarting(),
+              hasPassed && !check.mayBeTransient(GATE_INTERVAL_NANOS),
               service + " is unhealthy" + (output.isEmpty() ? "" : ": " + output));
         } else if (!hasPassed && check.state().problem().isEmpty()) {
           return new HealthGate.Result(
@@ -338,7 +349,7 @@ final class CheckScheduler {
       service.checks.expectRestart();
     }
     CheckResult result = aliasedResult(alias, drained, new HashSet<>(Set.of(service.id())));
-    boolean isChanged = alias.setTargetRestarting(other != null && other.checks.mayBeRestarting());
+    boolean isChanged = alias.seeTarget(other == null ? null : other.checks);
     return (result.status() != HealthStatus.PENDING && record(alias, result, service)) || isChanged;
   }
 

@@ -25,10 +25,12 @@ import java.util.concurrent.TimeUnit;
  * <p>When all instances of a service fail, those that failed together stay in rotation. An instance
  * has failed alone if another one is still healthy when a shared cause would have been detected
  * there too. That grace period is two check intervals plus one second, and longer if the checks of
- * the other instance are slower. The instances of an active/standby service are always excluded.
+ * the other instance are slower or the failure was confirmed early. The instances of an
+ * active/standby service are always excluded.
  *
- * <p>Example with an interval of 10 s: db1 becomes critical at 12:00:00. If db2 becomes critical by
- * 12:00:21, both stay in rotation. Otherwise db1 is excluded until it is back in rotation.
+ * <p>Example with an interval of 10 s and an explicit {@code fall}: db1 becomes critical at
+ * 12:00:00. If db2 becomes critical by 12:00:21, both stay in rotation. Otherwise db1 is excluded
+ * until it is back in rotation.
  *
  * <p>The first instance to recover from a shared outage gets all the traffic and may fail again.
  * Instances that were failing open therefore remain eligible until another one has been healthy for

@@ -84,6 +84,7 @@ public final class LocalServices {
   private final LongSupplier nanoTime;
   private final Registrar registrar;
   private final Drainer drainer;
+  private final CheckRequests checkRequests;
   private final RegistryWriter writer = new RegistryWriter(this);
 
   @GuardedBy("this")
@@ -148,6 +149,7 @@ public final class LocalServices {
   LocalServices(Clock clock, LongSupplier nanoTime) {
     this.clock = clock;
     this.nanoTime = nanoTime;
+    this.checkRequests = new CheckRequests(nanoTime);
     this.requestPasses = new PassLimiter(nanoTime);
     this.registrations = new Registrations(clock, nanoTime, writer);
     this.drains = new Drains(registrations, clock, nanoTime, this, writer);
@@ -169,6 +171,11 @@ public final class LocalServices {
   /** Returns the entry point for draining and undraining services. */
   public Drainer drainer() {
     return drainer;
+  }
+
+  /** Returns the entry point for asking any node, including this one, to check an instance. */
+  public CheckRequests checkRequests() {
+    return checkRequests;
   }
 
   /**
@@ -497,6 +504,7 @@ public final class LocalServices {
     boolean isChanged = false;
     CheckScheduler checks = registrations.checks;
     checks.makeUpForPause();
+    checkRequests.take().forEach(checks::request);
     // Only alias checks ask, so the drains of all services are not looked up for each check.
     Drains current = drains;
     Predicate<String> drained = current::isDrained;

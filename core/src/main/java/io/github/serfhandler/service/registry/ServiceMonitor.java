@@ -177,6 +177,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.nextTry = now;
     this.nextStatus = now;
     services.startMonitoring(this::changed, recorder::signal);
+    services.checkRequests().onRequest(runner::wakeup);
   }
 
   /** Makes the checks run as soon as a port closes or opens. Call it before the first snapshot. */
@@ -194,6 +195,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   @Override
   public void read(Snapshot snapshot) {
     isAgentAvailable = true;
+    services.checkRequests().update(snapshot);
     if (services.updateCluster(snapshot.self(), snapshot.catalog())) {
       runner.wakeup();
     }
@@ -494,6 +496,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   @Override
   public void close() {
+    services.checkRequests().onRequest(() -> {});
     services.stopMonitoring();
     checker.close();
     runner.wakeup();

@@ -41,7 +41,7 @@ class CheckTrackerTest {
   void aRestartedServiceBeginsAnew() {
     assertThat(record(SUCCESS, 0)).isEqualTo(HealthStatus.PASSING);
     assertThat(record(FAILURE, 10)).isEqualTo(HealthStatus.PASSING);
-    assertThat(check.dueIn(10 * SECOND)).isEqualTo(10 * SECOND);
+    assertThat(check.dueIn(10 * SECOND)).isLessThanOrEqualTo(SECOND);
 
     check.restart(11 * SECOND);
     assertThat(check.dueIn(11 * SECOND)).isZero();

@@ -108,12 +108,12 @@ class ClosedPortTest {
   }
 
   @Test
-  void otherFailuresKeepTheirTiming() {
+  void otherFailuresWaitForTheRegularRun() {
     assertThat(service.seePort(/* isOpen= */ false, now)).isTrue();
     while (check.status() == PASSING) {
       run(ERROR);
     }
-    assertThat(Duration.ofNanos(now)).hasSeconds(30);
+    assertThat(Duration.ofNanos(now)).hasSeconds(12);
     assertThat(service.mayBeRestarting()).isFalse();
   }
 
@@ -197,7 +197,7 @@ class ClosedPortTest {
   @Test
   void aDelayDoesNotElapseWhileThePortIsClosed() {
     for (CheckResult result : List.of(ERROR, SUCCESS, ERROR, SUCCESS)) {
-      while (check.status() != result.status()) {
+      while (check.status() != result.status() || check.mayBeTransient()) {
         run(result);
       }
     }

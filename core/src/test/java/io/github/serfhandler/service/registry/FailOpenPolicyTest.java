@@ -161,12 +161,23 @@ class FailOpenPolicyTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 3, 3", "10, 30, 21", "10, 0, 21", "10, 3, 21", "1, 30, 30"})
+  @CsvSource({"1, 3, 3", "10, 30, 41", "10, 0, 41", "10, 3, 41", "1, 30, 30"})
   void excludesAnInstanceAtTheEndOfTheGracePeriod(int interval, int peerDetection, int grace) {
     peer(HEALTHY, MemberStatus.ALIVE, peerDetection);
     define(Map.of(), tcp(interval));
     become(CRITICAL);
     run(grace - 1);
+    assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+    run(1);
+    assertThat(inRotationWhenAllFail()).isEmpty();
+  }
+
+  @Test
+  void anExplicitFallHasAShorterGracePeriod() {
+    peer(HEALTHY);
+    define(Map.of(), check("{'TCP': 'db:5432', 'Interval': '10s', 'FailuresBeforeCritical': 3}"));
+    become(CRITICAL);
+    run(20);
     assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
     run(1);
     assertThat(inRotationWhenAllFail()).isEmpty();
@@ -180,7 +191,7 @@ class FailOpenPolicyTest {
     become(CRITICAL);
     assertThat(services.updateCluster("n1", Catalog.EMPTY)).isTrue();
     peer(HEALTHY);
-    run(20);
+    run(40);
     assertThat(services.remaining()).isEqualTo(Duration.ofSeconds(1).toNanos());
   }
 
