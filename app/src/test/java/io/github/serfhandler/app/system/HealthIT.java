@@ -26,6 +26,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -315,6 +316,55 @@ class HealthIT {
       other.awaitNodes("shop", "db");
       assertThat(JsonValue.parse(get("/v1/health/service/db?passing")).asArray()).isEmpty();
     }
+  }
+
+  /** The check of a1 runs once an hour, so only another node can cause its further runs. */
+  @Test
+  void aRequestAndANewActiveInstanceRunTheChecks() throws Exception {
+    AtomicBoolean passes = new AtomicBoolean(true);
+    web.createContext(
+        "/role",
+        exchange -> {
+          exchange.sendResponseHeaders(passes.get() ? 204 : 503, -1);
+          exchange.close();
+        });
+    String check = "{http: 'http://127.0.0.1:%d/role', interval: 1h, timeout: 60s}".formatted(port);
+    PackagedProgram unused =
+        agent(
+                """
+            log.level: debug
+            services:
+              - {name: web, port: 80, checks: [%1$s]}
+              - {name: db, port: 5432, active_standby: on, checks: [%1$s]}
+            """
+                    .formatted(check))
+            .awaitErr("listening to user events and queries");
+    for (ConfDir node : List.of(new ConfDir(temp.resolve("conf")), other)) {
+      node.awaitNodes("shop", "web", "a1");
+      node.awaitNodes("shop", "db", "a1");
+    }
+    Waiting.until(
+        "the API", () -> assertThat(get("/v1/catalog/service/db")).contains("active_standby"));
+    passes.set(false);
+
+    String request =
+        """
+        node_peer {"by": "a2", "to": "a1", "topic": "check",
+          "body": {"instances": [{"service": "shop/web", "addr": "%s", "port": 80}]}}
+        """
+            .formatted(first.host());
+    String unusedOutput = first.cli(List.of("query", "-timeout=1s", "node_record", request));
+    other.awaitNodes("shop", "web");
+    other.awaitNodes("shop", "db", "a1");
+
+    put(
+        otherApi,
+        "service/register",
+        """
+        {"Name": "db", "Port": 5432, "Meta": {"active_standby": "true"},
+         "Check": {"TTL": "1h", "Status": "passing"}}
+        """);
+    other.awaitNodes("shop", "db", "a2");
   }
 
   private void awaitTags(String tag, String second, String node) {

@@ -74,6 +74,9 @@ public final class ClusterProblems {
   private static final class Service {
     int inService;
 
+    /** The node of each healthy instance that is marked as active/standby. */
+    final List<String> active = new ArrayList<>();
+
     /** The failed nodes that run the service. */
     final Set<String> failed = new TreeSet<>();
 
@@ -328,6 +331,9 @@ public final class ClusterProblems {
                         .naming(name)
                         .on(service.broken));
               }
+              if (service.active.size() > 1) {
+                problems.add(multipleActive(name, service.active));
+              }
               if (service.inService > 0 && !service.failed.isEmpty()) {
                 reduced.add(name + " has " + count);
               }
@@ -419,13 +425,24 @@ public final class ClusterProblems {
           service.failsOpen = snapshot.catalog().isAllDown(one.product(), one.service());
         } else {
           service.inService++;
-          if (one.port() == 0 && !ServiceMetadata.isActiveStandby(one.metadata().labels().meta())) {
+          if (ServiceMetadata.isActiveStandby(one.metadata().labels().meta())) {
+            service.active.add(node.name());
+          } else if (one.port() == 0) {
             service.addFailingIds(one, node); // On a port, a failing ID may be an inactive role.
           }
         }
       }
     }
     return services;
+  }
+
+  private static Problem multipleActive(String name, List<String> nodes) {
+    return Problem.critical(
+            ProblemCode.MULTIPLE_ACTIVE, name + " has " + nodes.size() + " active instances")
+        .because("it is an active/standby service, and each of these instances is in rotation")
+        .fix("demote or drain all but one, and verify that the check fails on a standby")
+        .naming(name)
+        .on(new TreeSet<>(nodes));
   }
 
   /** Returns the problem for a service that is down on every alive node. */

@@ -7,6 +7,7 @@ import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * run. For example, a check with the defaults that fails at 12:00:00 is critical at 12:00:02.
  * Regular runs would have overlooked an outage of less than 20 s. For that long, the failure
  * {@linkplain #mayBeTransient may be transient}, and the check runs every 2 s to notice its end.
+ *
+ * <p>The check of an active/standby service shows the role of its instance, so its first result
+ * applies, unless the user has chosen other thresholds.
  */
 public final class CheckTracker {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
@@ -50,6 +54,9 @@ public final class CheckTracker {
 
   /** The maximum number of runs per interval that requests can cause. */
   private static final int REQUESTED_RUNS = 4;
+
+  /** How long an instance may take to follow the role change of another. */
+  private static final long SWITCH_NANOS = Duration.ofSeconds(10).toNanos();
 
   private enum Phase {
     /** The service is new or was restarted, and the check has had no result since. */
@@ -89,6 +96,14 @@ public final class CheckTracker {
 
   /** Whether the check fails only because its newly registered application has not reported yet. */
   public boolean isUnreported;
+
+  /** Whether the check belongs to an active/standby service. */
+  public boolean showsRole;
+
+  /** Until when a change of the role is expected; null if it is not. */
+  private @Nullable Long switchEnd;
+
+  private final FailureHistory failures = new FailureHistory();
 
   /** When the last run began. */
   private long startedAt;
@@ -158,6 +173,9 @@ public final class CheckTracker {
   /** Whether a run has been requested since the last one began. */
   private boolean isRequested;
 
+  /** Whether the current or last run was requested. */
+  private boolean wasRequested;
+
   /** Whether the last result was a success after fewer than {@code fall} failures. */
   private boolean hasJustRecovered;
 
@@ -197,6 +215,7 @@ public final class CheckTracker {
     if (spec.isActive()) {
       phase = Phase.UNKNOWN;
       startupBackoff.reset();
+      failures.clear();
       due = now;
     }
   }
@@ -302,6 +321,7 @@ public final class CheckTracker {
   /** Records the start of a run. */
   public void start(long now) {
     isQuickRun = due - now > 0;
+    wasRequested = isRequested;
     isRequested = false;
     isRunning = true;
     startedAt = now;
@@ -351,11 +371,17 @@ public final class CheckTracker {
 
   /**
    * Requests a run of a healthy check, at the earliest a quarter of the interval after the last
-   * one. A check that has just recovered waits for its regular run, because frequent runs would
-   * turn sporadic failures into {@code fall} consecutive ones.
+   * requested one. A check that has just recovered waits for its regular run, because frequent runs
+   * would turn sporadic failures into {@code fall} consecutive ones.
    */
   public void request(long now) {
     isRequested = true;
+    bringForward(now);
+  }
+
+  /** Runs the check now, and every second until its status changes, for at most 10 s. */
+  public void expectSwitch(long now) {
+    switchEnd = now + SWITCH_NANOS;
     bringForward(now);
   }
 
@@ -364,12 +390,14 @@ public final class CheckTracker {
       return;
     }
     boolean isHealthy = isSettledAndHealthy();
-    if (oppositeResults > 0 && (isHealthy || transientEnd != null)) {
+    boolean isSwitching = switchEnd != null && switchEnd - now > 0;
+    if (isSwitching || (oppositeResults > 0 && (isHealthy || transientEnd != null))) {
       runAfter(QUICK_PAUSE_NANOS, now);
     } else if (transientEnd != null) {
       runAfter(TRANSIENT_PAUSE_NANOS, now);
     } else if (isRequested && isHealthy && !hasJustRecovered) {
-      runAfter(Math.max(QUICK_PAUSE_NANOS, spec.period().toNanos() / REQUESTED_RUNS), now);
+      long pause = wasRequested ? spec.period().toNanos() / REQUESTED_RUNS : 0;
+      runAfter(Math.max(QUICK_PAUSE_NANOS, pause), now);
     }
   }
 
@@ -422,6 +450,11 @@ public final class CheckTracker {
     return status == HealthStatus.PENDING && !problem.isEmpty();
   }
 
+  /** Returns the masked output of the last failure, if the check is healthy but fails most runs. */
+  public Optional<String> instability() {
+    return isSettledAndHealthy() ? failures.instability() : Optional.empty();
+  }
+
   public CheckState state() {
     return new CheckState(
         spec, serviceId, status(), hasNeverRun() ? problem : output, since, problem);
@@ -465,7 +498,7 @@ public final class CheckTracker {
   private boolean failsEarly() {
     return spec.isActive()
         && !spec.hasExplicitFall()
-        && spec.period().toNanos() > QUICK_INTERVAL_NANOS;
+        && (showsRole || spec.period().toNanos() > QUICK_INTERVAL_NANOS);
   }
 
   /** Counts an early failure, and returns until when it is tolerated; null if it is not. */
@@ -500,6 +533,11 @@ public final class CheckTracker {
     boolean fails = result.status() == HealthStatus.CRITICAL;
     passedAt = fails ? passedAt : (Long) (spec.isActive() ? startedAt : now);
     hasJustRecovered = !fails && oppositeResults > 0 && isSettledAndHealthy();
+    if (fails) {
+      failures.failed(result.output());
+    } else if (isSettledAndHealthy()) {
+      failures.passedAfter(oppositeResults);
+    }
     long firstFailure = failingSince == null ? startedAt : failingSince;
     failingSince = fails ? (Long) firstFailure : null;
     failingNanos = fails ? startedAt - firstFailure : 0;
@@ -507,17 +545,25 @@ public final class CheckTracker {
         || !spec.isActive()
         || phase != Phase.SETTLED
         || fails == (status == HealthStatus.CRITICAL)
-        || ++oppositeResults >= (fails ? spec.fall() : spec.rise())) {
+        || ++oppositeResults >= threshold(fails)) {
       set(result.status(), result.output(), time, now);
     } else if (fails
         && status == HealthStatus.PASSING
         && spec.options().warnAfter() > 0
         && oppositeResults >= spec.options().warnAfter()) {
-      int failures = oppositeResults;
+      int count = oppositeResults;
       set(HealthStatus.WARNING, result.output(), time, now);
-      oppositeResults = failures;
+      oppositeResults = count;
     }
     hasSucceeded |= !fails && status != HealthStatus.CRITICAL;
+  }
+
+  /** Returns how many consecutive failures or successes change the status. */
+  private int threshold(boolean fails) {
+    if (showsRole && !spec.hasExplicitFall() && (fails || spec.rise() == CheckSpec.DEFAULT_RISE)) {
+      return 1;
+    }
+    return fails ? spec.fall() : spec.rise();
   }
 
   private void set(HealthStatus next, String reason, Instant time, long now) {
@@ -533,6 +579,7 @@ public final class CheckTracker {
       since = time;
       changed = now;
       hasFailedEarly = false;
+      switchEnd = null;
     }
     phase =
         phase != Phase.SETTLED && next == HealthStatus.CRITICAL ? Phase.STARTING : Phase.SETTLED;

@@ -130,6 +130,7 @@ final class CheckScheduler {
         }
         known = next;
       }
+      known.showsRole = service.isActiveStandby();
       checks.add(known);
     }
     return checks;

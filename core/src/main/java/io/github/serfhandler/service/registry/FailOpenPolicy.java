@@ -74,7 +74,14 @@ final class FailOpenPolicy {
   private boolean hasDeadline;
 
   /** The name of this node, and the cluster as it sees it. */
-  private record Cluster(String self, Catalog catalog) {}
+  private record Cluster(String self, Catalog catalog) {
+    List<Instance> healthyPeers(Registration service) {
+      LocalService own = service.resolved();
+      return catalog.healthy(own.product(), own.name()).stream()
+          .filter(peer -> !(peer.node().equals(self) && service.overlaps(peer.source())))
+          .toList();
+    }
+  }
 
   private volatile Cluster cluster = new Cluster("", Catalog.EMPTY);
 
@@ -156,6 +163,11 @@ final class FailOpenPolicy {
     return service.service.isActiveStandby() || failedAlone.contains(service.id());
   }
 
+  /** Returns the other healthy instances of the same service. */
+  List<Instance> healthyPeers(Registration service) {
+    return cluster.healthyPeers(service);
+  }
+
   /** Returns whether another instance of the same service is healthy. */
   boolean hasHealthyPeer(Registration service) {
     return lagOfHealthyPeer(service) >= 0;
@@ -190,10 +202,7 @@ final class FailOpenPolicy {
     LocalService own = service.resolved();
     int ownSeconds = CheckProfiles.detectionSeconds(own.checks());
     long least = -1;
-    for (Instance peer : current.catalog.healthy(own.product(), own.name())) {
-      if (peer.node().equals(current.self) && service.overlaps(peer.source())) {
-        continue;
-      }
+    for (Instance peer : current.healthyPeers(service)) {
       int seconds = peer.source().metadata().checks().detectionSeconds();
       boolean isRecorded = current.catalog.node(peer.node()).filter(Node::isRecorded).isPresent();
       long lag =

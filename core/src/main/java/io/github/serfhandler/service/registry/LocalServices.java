@@ -100,6 +100,7 @@ public final class LocalServices {
   private final Announcer announcer;
 
   private final FailOpenPolicy failOpen;
+  private final RoleWatch roles = new RoleWatch();
 
   /** The configuration directory in which state is saved; null before {@link #open}. */
   @GuardedBy("this")
@@ -505,6 +506,7 @@ public final class LocalServices {
     CheckScheduler checks = registrations.checks;
     checks.makeUpForPause();
     checkRequests.take().forEach(checks::request);
+    roles.update(registrations.all(), failOpen::healthyPeers, nanoTime.getAsLong());
     // Only alias checks ask, so the drains of all services are not looked up for each check.
     Drains current = drains;
     Predicate<String> drained = current::isDrained;
@@ -537,7 +539,7 @@ public final class LocalServices {
 
   /** See {@link FailOpenPolicy#updateCluster}; returns whether {@link #start} has to be called. */
   boolean updateCluster(String self, Catalog catalog) {
-    return failOpen.updateCluster(self, catalog);
+    return failOpen.updateCluster(self, catalog) || roles.isWatching();
   }
 
   /**
@@ -715,6 +717,11 @@ public final class LocalServices {
   /** Returns why a service cannot be announced, and how to fix it; empty if all can be. */
   synchronized String problem() {
     return announcer.problem();
+  }
+
+  /** See {@link StateReport#unstableChecks}. */
+  synchronized List<Problem> unstableChecks() {
+    return report().unstableChecks();
   }
 
   /** Returns why the states of TTL checks would not survive a restart; empty if they would. */

@@ -444,6 +444,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                             : checks.size() + " checks cannot run")
                     .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
                     .fix("list the affected services: serf-handler checks")));
+    found.addAll(services.unstableChecks());
     warningNote(services, Instant.now()).ifPresent(found::add);
     return found;
   }

@@ -3,10 +3,13 @@ package io.github.serfhandler.service.registry;
 import static java.time.temporal.ChronoUnit.SECONDS;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.ServiceChecks;
 import io.github.serfhandler.service.definition.LocalService;
@@ -90,6 +93,30 @@ record StateReport(
         && one.checks.states().stream().allMatch(check -> check.problem().isEmpty())
         && drains.of(one).isEmpty()
         && nodeFailure(one.owner()).isEmpty();
+  }
+
+  /** Returns one warning for each healthy service with a check that fails most of its runs. */
+  List<Problem> unstableChecks() {
+    Map<String, Problem> found = new TreeMap<>();
+    for (Registration one : registrations.checked()) {
+      for (CheckTracker check : one.checks.all()) {
+        Optional<String> output = check.instability();
+        if (output.isPresent()
+            && one.checks.worst() != HealthStatus.CRITICAL
+            && (one.isNode || (registrations.isEffective(one) && drains.of(one).isEmpty()))) {
+          String name = one.isNode ? "the node" : one.name();
+          found.putIfAbsent(
+              name,
+              Problem.warning(ProblemCode.CHECK_UNSTABLE, "a check of " + name + " is unstable")
+                  .because(
+                      "the check %s fails most of its runs, but not %d in a row; last failure: %s"
+                          .formatted(check.spec.id(), check.spec.fall(), output.get()))
+                  .fix("see the application's log; to make each failure critical, set fall: 1")
+                  .naming(one.isNode ? "" : name));
+        }
+      }
+    }
+    return List.copyOf(found.values());
   }
 
   /** Returns the services in the order of their registration. */

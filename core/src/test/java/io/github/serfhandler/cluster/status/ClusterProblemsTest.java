@@ -116,6 +116,34 @@ class ClusterProblemsTest {
     assertThat(withOneFailingId("shop/pg:5432")).isEmpty();
   }
 
+  private List<Problem> withActiveStandby(Member... members) {
+    InstanceMetadata marked =
+        new InstanceMetadata(
+            new ServiceMetadata(List.of(), Map.of(ServiceMetadata.ACTIVE_STANDBY, "true")));
+    Catalog all = Catalog.of(List.of(members));
+    return problems(
+        all.with(all.nodes().stream().map(node -> node.with(one -> one.with(marked))).toList()));
+  }
+
+  @Test
+  void reportsTwoActiveInstances() {
+    String db = "svc=shop/db:5432";
+    assertThat(withActiveStandby(node(1, ALIVE, db), node(2, ALIVE, db)))
+        .singleElement()
+        .returns(ProblemCode.MULTIPLE_ACTIVE, Problem::code)
+        .returns("shop/db has 2 active instances", Problem::text)
+        .returns(List.of("web1", "web2"), Problem::nodes);
+  }
+
+  @Test
+  void aStandbyOrAFailedNodeIsNoSecondActiveInstance() {
+    String db = "svc=shop/db:5432";
+    Member standby = node(2, ALIVE, db, "down=shop/db:5432");
+    assertThat(withActiveStandby(node(1, ALIVE, db), standby, node(3, FAILED, db)))
+        .map(Problem::code)
+        .containsExactly(ProblemCode.NODE_FAILED);
+  }
+
   @Test
   void findsNothingInAHealthyCluster() {
     assertThat(problems(node(1, ALIVE))).isEmpty();

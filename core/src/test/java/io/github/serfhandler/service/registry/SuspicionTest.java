@@ -16,8 +16,8 @@ class SuspicionTest {
   @CsvSource({
     "F, false, 0, 12000",
     "H, false, 0, 17000",
-    "F, true, 0, 4500",
-    "H, true, 0, 9500",
+    "F, true, 0, 3000",
+    "H, true, 0, 8000",
     "F, false, 3, 30000",
     "F, true, 3, 30000",
     "F, true, 1, 10000"
@@ -25,6 +25,15 @@ class SuspicionTest {
   void confirmsAFailureUnlessFallIsSet(String response, boolean isSuspected, int fall, int millis) {
     node = new CheckedNode(Map.of(), fall);
     node.isSuspected = isSuspected;
+    node.respond(response);
+    assertThat(node.untilChange()).isEqualTo(millis);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"F, 4500", "H, 9500"})
+  void aLastingSuspicionStillFindsAFailureSoon(String response, int millis) {
+    node.isSuspected = true;
+    node.run(301);
     node.respond(response);
     assertThat(node.untilChange()).isEqualTo(millis);
   }
