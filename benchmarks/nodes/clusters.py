@@ -5,6 +5,8 @@ import contextlib
 import json
 import os
 import pathlib
+import socket
+import struct
 import subprocess
 import sys
 import time
@@ -17,6 +19,8 @@ LAUNCHER = pathlib.Path(__file__).resolve().parents[2] / "serf-handler"
 SERVICES_PER_NODE = 5
 SERVICE_NAMES = 20
 CONVERGENCE_SECONDS = 300
+DNS_PORT = 8600
+DNS_TIMEOUT_SECONDS = 2
 
 
 def services(node: int, prefix: str) -> list[dict]:
@@ -24,6 +28,21 @@ def services(node: int, prefix: str) -> list[dict]:
         {"name": f"{prefix}s{(node + i) % SERVICE_NAMES}", "port": 9000 + i, "tags": ["v1"], "meta": {"team": "a"}}
         for i in range(SERVICES_PER_NODE)
     ]
+
+
+def resolve(server: str, name: str) -> list[str]:
+    """Returns the addresses of a name, or none on an error. Over UDP, Consul would return only three."""
+    labels = b"".join(bytes([len(label)]) + label.encode() for label in [*name.split("."), ""])
+    query = struct.pack(">6H", 1, 0, 1, 0, 0, 0) + labels + struct.pack(">2H", 1, 1)
+    try:
+        with socket.create_connection((server, DNS_PORT), DNS_TIMEOUT_SECONDS) as connection, connection.makefile("rb") as stream:
+            connection.sendall(struct.pack(">H", len(query)) + query)
+            response = stream.read(int.from_bytes(stream.read(2), "big"))
+    except OSError:
+        return []
+    # An A record with a compressed name has 16 bytes, and ends with the address.
+    records = response[len(query) :][: 16 * int.from_bytes(response[6:8], "big")]
+    return [socket.inet_ntoa(address) for (address,) in struct.iter_unpack("12x4s", records)]
 
 
 class Cluster:

@@ -7,20 +7,18 @@ import concurrent.futures
 import contextlib
 import http.client
 import random
-import socket
-import struct
 import subprocess
 import sys
 import time
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from clusters import Cluster, Consul, SerfHandler
+from clusters import DNS_PORT, Cluster, Consul, SerfHandler, resolve
 from network import Routed, isolate
 from part import FOLDER, report, rounds
 
 NODES, LARGE_SITE, SMALL_SITE = range(12), range(9), range(9, 12)
-WEB_PORT, DNS_PORT = 8080, 8600
+WEB_NAME, WEB_PORT = "web.service.serf", 8080
 CHECKS = [{"http": f"http://127.0.0.1:{WEB_PORT}/", "interval": "10s"}]
 FAULT_SECONDS = rounds(15, 30)
 SETTLE_SECONDS = 8
@@ -55,20 +53,6 @@ class ConsulSites(Consul):
         }
 
 
-def resolve(server: str) -> list[str]:
-    """Returns the addresses of the service, or none on an error. Over UDP, Consul would return only three."""
-    query = struct.pack(">6H", 1, 0, 1, 0, 0, 0) + b"\3web\7service\4serf\0" + struct.pack(">2H", 1, 1)
-    try:
-        with socket.create_connection((server, DNS_PORT), TIMEOUT_SECONDS) as connection, connection.makefile("rb") as stream:
-            connection.sendall(struct.pack(">H", len(query)) + query)
-            response = stream.read(int.from_bytes(stream.read(2), "big"))
-    except OSError:
-        return []
-    # An A record with a compressed name has 16 bytes, and ends with the address.
-    records = response[len(query) :][: 16 * int.from_bytes(response[6:8], "big")]
-    return [socket.inet_ntoa(address) for (address,) in struct.iter_unpack("12x4s", records)]
-
-
 def responds(address: str) -> bool:
     try:
         with contextlib.closing(http.client.HTTPConnection(address, WEB_PORT, TIMEOUT_SECONDS)) as connection:
@@ -100,7 +84,7 @@ class Run:
 
     def await_dns(self, observer: int, nodes: Iterable[int]) -> None:
         expected, deadline = set(map(self.network.address, nodes)), time.monotonic() + CONVERGENCE_SECONDS
-        while (found := set(resolve(self.network.address(observer)))) != expected:
+        while (found := set(resolve(self.network.address(observer), WEB_NAME))) != expected:
             if time.monotonic() > deadline:
                 sys.exit(f"{self.prefix}DNS on n{observer} returns {sorted(found)} instead of {sorted(expected)}")
             time.sleep(0.01)
@@ -113,7 +97,7 @@ class Run:
     def request(self, node: int, cut: float) -> Request:
         """Resolves the service on a node and tries the first address, without a cache or a retry."""
         self.network.enter(node)
-        sent, addresses = time.monotonic(), resolve(self.network.address(node))
+        sent, addresses = time.monotonic(), resolve(self.network.address(node), WEB_NAME)
         return Request(sent - cut, set(addresses), bool(addresses) and responds(addresses[0]))
 
     def partition(self, clients: range) -> list[Request]:
