@@ -1,5 +1,6 @@
 package io.github.serfhandler.catalog;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
  * @param subscription the products that this node subscribes to or observes
  * @param allZones the view without the {@link ZonePreference}
  * @param unreachable the instances that {@link Reachability} has taken out of rotation
+ * @param failing the endpoints that stay in rotation, but do not count towards the minimum of the
+ *     {@link ZonePreference}
  */
 public record Snapshot(
     String self,
@@ -33,13 +36,15 @@ public record Snapshot(
     Map<String, Node> lost,
     ProductSubscription subscription,
     View allZones,
-    Set<Instance> unreachable) {
+    Set<Instance> unreachable,
+    Set<InetSocketAddress> failing) {
 
   public Snapshot {
     distances = Map.copyOf(distances);
     lost = Map.copyOf(lost);
     // Set.copyOf takes quadratic time for consecutive ports, whose hashes cluster.
     unreachable = Collections.unmodifiableSet(new HashSet<>(unreachable));
+    failing = Collections.unmodifiableSet(new HashSet<>(failing));
   }
 
   /** Creates a snapshot without a zone preference and without unreachable instances. */
@@ -50,7 +55,7 @@ public record Snapshot(
       Map<String, Double> distances,
       Map<String, Node> lost,
       ProductSubscription subscription) {
-    this(self, catalog, view, distances, lost, subscription, view, Set.of());
+    this(self, catalog, view, distances, lost, subscription, view, Set.of(), Set.of());
   }
 
   /** Creates a snapshot with no lost nodes that subscribes to all products of the view. */
@@ -69,8 +74,14 @@ public record Snapshot(
     return new Snapshot("", Catalog.EMPTY, view, Map.of());
   }
 
-  Snapshot with(View used, View ofAllZones, Set<Instance> failing) {
-    return new Snapshot(self, catalog, used, distances, lost, subscription, ofAllZones, failing);
+  Snapshot with(View used, View ofAllZones, Set<Instance> removed) {
+    return new Snapshot(
+        self, catalog, used, distances, lost, subscription, ofAllZones, removed, failing);
+  }
+
+  Snapshot withFailing(Set<InetSocketAddress> endpoints) {
+    return new Snapshot(
+        self, catalog, view, distances, lost, subscription, allZones, unreachable, endpoints);
   }
 
   /** Returns the zone of a node; empty if the node has none or is unknown. */

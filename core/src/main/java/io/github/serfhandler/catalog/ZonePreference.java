@@ -1,5 +1,6 @@
 package io.github.serfhandler.catalog;
 
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,10 @@ import java.util.stream.Collectors;
  * healthy ones. If none is healthy, it keeps all that are retained or fail open. With a minimum of
  * 2, for example, a zone with one healthy instance shares the load with all other zones. Instances
  * with weight 0 do not count.
+ *
+ * <p>An instance that is {@linkplain Snapshot#failing failing} for this node does not count either.
+ * It stays in rotation, as it would without a preference, so that a load balancer keeps checking
+ * it.
  *
  * <p>Nothing is chosen for an active/standby service, or on a node without a zone.
  *
@@ -64,22 +69,37 @@ public record ZonePreference(Set<String> services, int minimum) {
         .allZones()
         .forEachService(
             (name, instances) -> {
-              if ((services.contains(ALL) || services.contains(name))
-                  && instances.stream().noneMatch(ZonePreference::isActiveStandby)) {
+              if (appliesTo(name, instances)) {
                 choices.put(
-                    name, choose(instances, retained.getOrDefault(name, Set.of()), isLocal));
+                    name,
+                    choose(
+                        instances,
+                        retained.getOrDefault(name, Set.of()),
+                        snapshot.failing(),
+                        isLocal));
               }
             });
     return choices;
   }
 
+  /** Returns whether the preference applies to a service that has the given instances. */
+  public boolean appliesTo(String service, List<Instance> instances) {
+    return (services.contains(ALL) || services.contains(service))
+        && instances.stream().noneMatch(ZonePreference::isActiveStandby);
+  }
+
   private Choice choose(
-      List<Instance> instances, Set<Instance> retained, Predicate<Instance> isLocal) {
+      List<Instance> instances,
+      Set<Instance> retained,
+      Set<InetSocketAddress> failing,
+      Predicate<Instance> isLocal) {
     List<Instance> loaded = Instance.withLoad(instances);
     Predicate<Instance> isHealthy = one -> !one.source().down() && !retained.contains(one);
+    Predicate<Instance> counts =
+        isHealthy.and(one -> failing.isEmpty() || !failing.contains(one.endpoint()));
     Predicate<Instance> isUsed = isHealthy.and(isLocal);
-    if (loaded.stream().filter(isUsed).count() < minimum) {
-      isUsed = loaded.stream().anyMatch(isHealthy) ? isHealthy : any -> true;
+    if (loaded.stream().filter(isLocal.and(counts)).count() < minimum) {
+      isUsed = loaded.stream().anyMatch(counts) ? isHealthy : any -> true;
     }
     return new Choice(
         instances.stream().filter(isUsed.negate()).collect(Collectors.toUnmodifiableSet()),

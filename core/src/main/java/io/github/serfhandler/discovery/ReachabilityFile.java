@@ -21,8 +21,8 @@ import java.util.Set;
 
 /**
  * Passes the daemon's {@link Reachability} to commands and to the next daemon. The file exists only
- * while an instance is unreachable, and expires a minute or two after the daemon has stopped. Not
- * thread-safe.
+ * while an instance is unreachable or failing, and expires a minute or two after the daemon has
+ * stopped. Not thread-safe.
  */
 public final class ReachabilityFile {
   private static final Duration MAX_AGE = Duration.ofMinutes(2);
@@ -49,7 +49,9 @@ public final class ReachabilityFile {
     return Duration.between(time, clock.instant()).abs().compareTo(MAX_AGE) > 0
         ? Reachability.NONE
         : new Reachability(
-            endpoints(json.required("reachable")), endpoints(json.required("unreachable")));
+            endpoints(json.required("reachable")),
+            endpoints(json.required("unreachable")),
+            json.member("failing").map(ReachabilityFile::endpoints).orElse(Set.of()));
   }
 
   private static Set<InetSocketAddress> endpoints(JsonValue list) {
@@ -67,19 +69,20 @@ public final class ReachabilityFile {
   /** Saves the results if they have changed or would soon expire. */
   public void write(Reachability results) {
     Instant minute = clock.instant().truncatedTo(ChronoUnit.MINUTES);
-    List<?> next = List.of(results.reachable(), results.unreachable(), minute);
+    List<?> next = List.of(results.reachable(), results.unreachable(), results.failing(), minute);
     if (next.equals(written)) {
       return;
     }
     written = next;
-    if (results.unreachable().isEmpty()) {
+    if (results.unreachable().isEmpty() && results.failing().isEmpty()) {
       file.remove();
     } else {
       file.writeStatus(
           JsonObject.builder()
               .put("time", minute.toString())
               .put("reachable", json(results.reachable()))
-              .put("unreachable", json(results.unreachable())));
+              .put("unreachable", json(results.unreachable()))
+              .put("failing", json(results.failing())));
     }
   }
 

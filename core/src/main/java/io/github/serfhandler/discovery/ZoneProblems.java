@@ -42,7 +42,8 @@ public final class ZoneProblems implements SnapshotListener {
     return unused;
   }
 
-  private List<Problem> findFailovers(Snapshot snapshot) {
+  /** Returns the services that have failed over, for both {@code status} and the history. */
+  public static List<String> failedOver(ZonePreference preference, Snapshot snapshot) {
     SortedMap<String, ZonePreference.Choice> choices = preference.choices(snapshot);
     choices.values().removeIf(choice -> !choice.isFailover());
     if (choices.isEmpty()) {
@@ -59,6 +60,11 @@ public final class ZoneProblems implements SnapshotListener {
                 names.add(name);
               }
             });
+    return names;
+  }
+
+  private List<Problem> findFailovers(Snapshot snapshot) {
+    List<String> names = failedOver(preference, snapshot);
     return names.isEmpty()
         ? List.of()
         : List.of(
@@ -66,17 +72,34 @@ public final class ZoneProblems implements SnapshotListener {
                     Problem.Severity.NOTE,
                     ProblemCode.ZONE_FAILOVER,
                     "other zones serve requests for " + Names.of(names))
-                .because(failoverReason(preference, snapshot)));
+                .because(failoverReason(preference, snapshot, names)));
   }
 
-  /** Returns why a node uses other zones. */
-  public static String failoverReason(ZonePreference preference, Snapshot snapshot) {
-    return "zone %s has %s"
+  /** Returns why a node uses other zones for services such as {@code shop/web}. */
+  public static String failoverReason(
+      ZonePreference preference, Snapshot snapshot, List<String> services) {
+    List<String> failing =
+        snapshot.failing().isEmpty()
+            ? List.of()
+            : services.stream()
+                .map(name -> name.split("/", 2))
+                .flatMap(name -> snapshot.allZones().instances(name[0], name[1]).stream())
+                .filter(one -> snapshot.failing().contains(one.endpoint()))
+                .filter(one -> ZonePreference.isInOwnZone(one, snapshot))
+                .map(one -> SafeText.escape(one.node()))
+                .distinct()
+                .toList();
+    return "zone %s has %s%s"
         .formatted(
             SafeText.escape(snapshot.zoneOf(snapshot.self())),
             preference.minimum() == 1
                 ? "no healthy instance"
-                : "fewer than " + preference.minimum() + " healthy instances");
+                : "fewer than " + preference.minimum() + " healthy instances",
+            failing.isEmpty()
+                ? ""
+                : " apart from "
+                    + Names.of(failing)
+                    + ", to which connections or requests have recently failed");
   }
 
   private List<Problem> findUnused(Snapshot snapshot) {

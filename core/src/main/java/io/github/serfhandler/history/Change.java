@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param since when the period that the entry describes began; otherwise equal to {@code time}
  * @param node the node that has changed; may be empty
  * @param subject the service, configuration key, file or problem; may be empty
- * @param instance the container's name or the service ID, or else the endpoint; may be empty
+ * @param instance the container's name or the service ID, or else the endpoint; for a problem of a
+ *     service, its code; may be empty
  * @param text a sentence that stands on its own, with the reason
  */
 public record Change(

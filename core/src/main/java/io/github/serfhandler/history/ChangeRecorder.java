@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +71,7 @@ public final class ChangeRecorder {
 
   // Confined to the history's thread.
   private final Map<Key, Version> versions = new HashMap<>();
-  private Set<String> failovers = Set.of();
+  private final Set<String> failovers = new HashSet<>();
   private long settledAt = Long.MAX_VALUE;
 
   public ChangeRecorder(History history) {
@@ -120,19 +121,28 @@ public final class ChangeRecorder {
           Change.of(
               now, Kind.AGENT, "", (changes.size() - max) + " more nodes and instances are down"));
     }
-    Map<String, ZonePreference.Choice> choices = zones.choices(next);
-    choices.forEach(
-        (service, choice) -> {
-          if (choice.isFailover() != failovers.contains(service)) {
-            String what =
-                choice.isFailover()
-                    ? " failed over to other zones: " + ZoneProblems.failoverReason(zones, next)
-                    : " no longer uses other zones";
-            to.accept(Change.of(now, Kind.ZONE, service, service + what));
-          }
-        });
-    choices.values().removeIf(choice -> !choice.isFailover());
-    failovers = choices.keySet();
+    compareZones(next, zones, now, to);
+  }
+
+  private void compareZones(Snapshot next, ZonePreference zones, long now, Consumer<Change> to) {
+    for (String service : ZoneProblems.failedOver(zones, next)) {
+      if (failovers.add(service)) {
+        String reason = ZoneProblems.failoverReason(zones, next, List.of(service));
+        to.accept(
+            Change.of(now, Kind.ZONE, service, service + " failed over to other zones: " + reason));
+      }
+    }
+    if (!failovers.isEmpty()) {
+      Map<String, ZonePreference.Choice> choices = zones.choices(next);
+      failovers.retainAll(choices.keySet());
+      choices.forEach(
+          (service, choice) -> {
+            if (!choice.isFailover() && failovers.remove(service)) {
+              to.accept(
+                  Change.of(now, Kind.ZONE, service, service + " no longer uses other zones"));
+            }
+          });
+    }
   }
 
   /** Records this node's problems that have appeared or been resolved. */
@@ -140,24 +150,41 @@ public final class ChangeRecorder {
     Map<String, Problem> next = new LinkedHashMap<>();
     own.stream()
         .filter(one -> !one.isNote() && !RECORDED_ELSEWHERE.contains(one.code()))
-        .forEach(one -> next.putIfAbsent(one.text(), one));
+        .forEach(one -> next.putIfAbsent(key(one), one));
     problems.forEach(
-        (text, one) -> {
-          if (!next.containsKey(text)) {
-            history.add(Kind.SOLVED, subject(one), text + " – resolved");
+        (key, one) -> {
+          if (!next.containsKey(key)) {
+            add(Kind.SOLVED, one, " – resolved");
           }
         });
     next.forEach(
-        (text, one) -> {
-          if (!problems.containsKey(text)) {
+        (key, one) -> {
+          Problem before = problems.get(key);
+          if (before == null || !before.text().equals(one.text())) {
             String reason =
                 QUOTING.contains(one.kind())
                     ? FailureCause.withoutOutput(one.reason())
                     : one.reason();
-            history.add(Kind.PROBLEM, subject(one), reason.isEmpty() ? text : text + ": " + reason);
+            add(Kind.PROBLEM, one, reason.isEmpty() ? "" : ": " + reason);
           }
         });
     problems = next;
+  }
+
+  /** Identifies a problem. The loss of a second backend changes the text, but resolves nothing. */
+  private static String key(Problem problem) {
+    return problem.code() == ProblemCode.INSTANCE_UNREACHABLE ? problem.identity() : problem.text();
+  }
+
+  private void add(Kind kind, Problem problem, String suffix) {
+    long now = history.now();
+    // The FlapFilter must not let one flapping problem of a service hide the others.
+    boolean isOfService =
+        problem.kind() == Problem.Kind.SERVICE || problem.kind() == Problem.Kind.REACH;
+    String series = isOfService ? problem.code().word() : "";
+    Change change =
+        new Change(now, now, kind, "", subject(problem), series, problem.text() + suffix);
+    history.find(to -> to.accept(change));
   }
 
   private static String subject(Problem problem) {

@@ -34,6 +34,15 @@ class ZonePreferenceTest {
     "a1:retained b1:retained, 1, a1 b1,    true",
     "a1:down b1:down,         1, a1 b1,    true",
     "a1:down a2:down b1:retained, 1, a1 a2 b1, true",
+    "a1:failing b1,           1, a1 b1,    true",
+    "a1:failing a2 b1,        1, a1 a2,    false",
+    "a1:failing a2 b1,        2, a1 a2 b1, true",
+    "a1:failing a2:idle b1,   1, a1 a2 b1, true",
+    "a1:failing b1:failing,   1, a1 b1,    true",
+    "a1:failing b1:retained,  1, a1 b1,    true",
+    "a1:failing b1:down,      1, a1,       false",
+    "a1 b1:failing,           1, a1,       false",
+    "b1 c1,                   1, b1 c1,    true",
     "b1:down b2:down,         1, b1 b2,    true",
   })
   void choosesInstances(String instances, int minimum, String used, boolean isFailover) {

@@ -32,4 +32,14 @@ class ReachabilityFileTest {
     file.write(Reachability.NONE);
     assertThat(file.read()).isEqualTo(Reachability.NONE);
   }
+
+  @Test
+  void savesFailingEndpointsWithoutAMassLoss(@TempDir Path folder) {
+    ManualClock clock = ManualClock.create();
+    ReachabilityFile file = new ReachabilityFile(new FileStore(clock, text -> {}), folder, clock);
+    Reachability results = Reachability.NONE.withFailing(Set.of(Sites.endpoint("a1")));
+    file.write(Reachability.NONE);
+    file.write(results);
+    assertThat(file.read()).isEqualTo(results);
+  }
 }

@@ -17,6 +17,7 @@ import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.Sites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,6 +173,61 @@ class HistoryTest {
     recorder.snapshot(
         new Snapshot("web2", alone, View.EMPTY, Map.of()), new ZonePreference(Set.of(), 1));
     assertThat(texts()).filteredOn(text -> text.contains("network partition")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "b1; a1 b1 | ''",
+        "a1 a2 b1; a1:failing a2 b1 | ''",
+        "a1 b1; a1:down b1; b1 | shop/web failed over to other zones: zone a has no healthy instance",
+        "a1 b1; a1:failing b1; a1 b1 | shop/web failed over to other zones: zone a has no healthy instance apart from a1, to which connections or requests have recently failed; shop/web no longer uses other zones"
+      })
+  void recordsOnlyRealFailovers(String steps, String expected) {
+    ZonePreference zones = new ZonePreference(Set.of("*"), 1);
+    history.open(folder);
+    for (String step : steps.split("; ", -1)) {
+      recorder.snapshot(zones.applyTo(Sites.of(step)), zones);
+    }
+    assertThat(
+            String.join(
+                "; ", texts().stream().filter(text -> text.contains("other zones")).toList()))
+        .isEqualTo(expected);
+  }
+
+  private static Problem ofWeb(ProblemCode code, String text) {
+    return Problem.warning(code, text).naming("shop/web");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"INSTANCE_OUTLIER", "REQUESTS_FAILING", "CHECK_UNSTABLE", "MULTIPLE_ACTIVE"})
+  void recordsEachProblemOfAServiceOnceWhileItsCountsChange(ProblemCode code) throws IOException {
+    Problem unhealthy = ofWeb(ProblemCode.INSTANCE_UNHEALTHY, "unhealthy");
+    Problem first = ofWeb(code, "first");
+    history.open(folder);
+    recorder.problems(List.of(unhealthy, first.because("5 of 6")));
+    recorder.problems(List.of(unhealthy, first.because("8 of 9"), ofWeb(code, "second")));
+    recorder.problems(List.of(unhealthy));
+    assertThat(texts())
+        .containsExactly(
+            "unhealthy", "first: 5 of 6", "second", "first – resolved", "second – resolved");
+    assertThat(saved()).filteredOn(one -> one.subject().equals("shop/web")).hasSize(5);
+  }
+
+  @Test
+  void recordsEachLostBackendBesideAFlappingProblem() {
+    history.open(folder);
+    for (int i = 0; i < 10; i++) {
+      recorder.problems(List.of(ofWeb(ProblemCode.INSTANCE_OUTLIER, "outlier")));
+      recorder.problems(List.of());
+    }
+    recorder.problems(List.of(ofWeb(ProblemCode.INSTANCE_UNREACHABLE, "reaches 2 of 3")));
+    recorder.problems(List.of(ofWeb(ProblemCode.INSTANCE_UNREACHABLE, "reaches 1 of 3")));
+    recorder.problems(List.of());
+    assertThat(texts())
+        .filteredOn(text -> text.startsWith("reaches"))
+        .containsExactly("reaches 2 of 3", "reaches 1 of 3", "reaches 1 of 3 – resolved");
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
@@ -17,9 +18,11 @@ import io.github.serfhandler.client.Member;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -30,7 +33,7 @@ public final class Sites {
   /**
    * Returns a snapshot from a description such as {@code a1 a2:down b1:retained}. The first letter
    * of a node's name is its zone, except that x means none. The states are down, retained, failed,
-   * idle (weight 0), unchecked and active (of an active/standby service).
+   * idle (weight 0), unchecked, failing (for lb only) and active (of an active/standby service).
    */
   public static Snapshot of(String description) {
     List<Member> members = new ArrayList<>(List.of(member("lb", "127.0.0.1", ALIVE, "zone=a")));
@@ -62,7 +65,16 @@ public final class Sites {
     }
     SortedMap<String, SortedMap<String, List<Instance>>> products = new TreeMap<>();
     products.put("shop", new TreeMap<>(Map.of("web", all)));
-    return new Snapshot("lb", catalog, new View(products, view.down(), retained), Map.of());
+    Set<InetSocketAddress> failing = new HashSet<>();
+    states.forEach(
+        (node, state) -> {
+          if (state.equals("failing")) {
+            failing.add(endpoint(node));
+          }
+        });
+    return Reachability.NONE
+        .withFailing(failing)
+        .applyTo(new Snapshot("lb", catalog, new View(products, view.down(), retained), Map.of()));
   }
 
   private static Member web(String name, String state) {

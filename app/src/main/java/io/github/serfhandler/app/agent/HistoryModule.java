@@ -13,6 +13,9 @@ import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.history.ChangeRecorder;
 import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.ui.LocalStatus;
+import io.github.serfhandler.problem.Problem;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Feeds the history. */
@@ -39,8 +42,16 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
     replica.ifPresent(one -> one.addListener(this));
     registry.listen(Stage.METADATA, this);
     registry.report(context.timing().restartGrace(), history::problems);
-    registry.afterEvaluation.add(() -> recorder.problems(context.state().problems().lastOwn()));
+    registry.afterEvaluation.add(this::recordProblems);
     registry.housekeeping.add(() -> recorder.work(work.files().get(), work.handlers().get()));
+  }
+
+  private void recordProblems() {
+    List<Problem> own = new ArrayList<>(context.state().problems().lastOwn());
+    // The problem list has these among the cluster's, because other consumers affect their
+    // severity.
+    own.addAll(context.state().cluster().reach().problems());
+    recorder.problems(own);
   }
 
   @Override

@@ -68,7 +68,7 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
 
   /** Starts to request discovery passes. */
   void start() {
-    monitor.attachGuard(results, refresh);
+    monitor.attach(results, zones, refresh);
   }
 
   private void update() {
@@ -83,7 +83,10 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
 
   @Override
   public Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss) {
-    results = monitor.checkForGuard(guarded, losses, isMassLoss || hasLateProbes, this::mayCheck);
+    results =
+        monitor
+            .checkForGuard(guarded, losses, isMassLoss || hasLateProbes, this::mayCheck)
+            .withFailing(monitor.failing());
     return zones.applyTo(results.applyTo(guarded));
   }
 

@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>If the consumer reaches no instance, the problem is critical if it is a load balancer or no
  *       other consumer reaches an instance, and otherwise a warning.
- *   <li>If it reaches some instances, the problem is a warning if one of the remaining instances is
- *       reached by no consumer, and otherwise a note.
+ *   <li>If it reaches some instances, the problem is a warning if it is a load balancer or one of
+ *       the remaining instances is reached by no consumer, and otherwise a note.
  *   <li>The problem is always a note while the dependency on the service is only inferred.
  * </ul>
  *
@@ -94,11 +94,15 @@ public record ConsumerReport(
       boolean isServed = !isBalancer() && consumers.stream().anyMatch(user -> user.reached > 0);
       return isServed ? Severity.WARNING : Severity.CRITICAL;
     }
-    boolean othersReach =
-        !unreached.isEmpty()
-            && unreached.keySet().stream()
-                .allMatch(name -> consumers.stream().anyMatch(user -> user.reaches(name)));
-    return othersReach ? Severity.NOTE : Severity.WARNING;
+    return !isBalancer() && isDisputedBy(consumers) ? Severity.NOTE : Severity.WARNING;
+  }
+
+  /** Returns whether this consumer reaches some instances, and other consumers reach the rest. */
+  boolean isDisputedBy(Collection<ConsumerReport> consumers) {
+    return reached > 0
+        && !unreached.isEmpty()
+        && unreached.keySet().stream()
+            .allMatch(name -> consumers.stream().anyMatch(user -> user.reaches(name)));
   }
 
   /** Returns the unreachable nodes, grouped by reason. */

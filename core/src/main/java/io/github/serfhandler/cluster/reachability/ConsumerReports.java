@@ -262,15 +262,14 @@ public record ConsumerReports(
   }
 
   /**
-   * Returns a query that makes consumers recheck the nodes that one consumer cannot reach, if that
-   * failure is rated as a note only because other consumers reach them. Their last connection may
-   * predate the fault.
+   * Returns a query that makes consumers recheck the nodes that one consumer cannot reach, if other
+   * consumers reach them. Their last connection may predate the fault.
    */
   public Optional<ReachabilityQuery> disputed() {
     Map<String, Long> seconds = new HashMap<>();
     for (List<ConsumerReport> users : byService().values()) {
       for (ConsumerReport use : users) {
-        if (!use.reachesAll() && !use.isInferred() && use.problem(users).isNote()) {
+        if (!use.reachesAll() && !use.isInferred() && use.isDisputedBy(users)) {
           use.unreached().keySet().forEach(node -> seconds.put(node, DISPUTED_SECONDS));
         }
       }

@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
 import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
@@ -67,7 +68,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
   private volatile Supplier<List<Unreached>> balancers = List::of;
   private volatile Snapshot latest = Snapshot.of(View.EMPTY);
   private volatile List<ConsumerReport> uses = List.of();
-  private volatile Runnable onGuardResults = () -> {};
+  private volatile Supplier<Set<InetSocketAddress>> failingRequests = Set::of;
+  private volatile Set<InetSocketAddress> failing = Set.of();
+  private volatile Runnable onResults = () -> {};
 
   /** Has its own lock, because the thread that polls the Serf agent must not wait for a query. */
   @GuardedBy("guard")
@@ -82,6 +85,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
 
   @GuardedBy("this")
   private Map<String, Dependency> used = Map.of();
+
+  @GuardedBy("this")
+  private ZonePreference zones = ZonePreference.NONE;
 
   // Confined to the worker thread.
   private long nextConnection;
@@ -112,15 +118,53 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   /**
-   * Prepares the checks for the mass-loss guard.
+   * Sets the source of the endpoints that this node has ejected, or whose requests mostly fail.
+   * They do not count towards the minimum of the zone preference.
+   *
+   * @param endpoints polled about every second; must not block
+   */
+  public void watchRequests(Supplier<Set<InetSocketAddress>> endpoints) {
+    failingRequests = endpoints;
+    worker.signal();
+  }
+
+  /** Returns the endpoints for {@link Snapshot#failing}. Does not block. */
+  public Set<InetSocketAddress> failing() {
+    return failing;
+  }
+
+  /**
+   * Prepares the checks for the mass-loss guard and the zone preference.
    *
    * @param saved the results of an earlier process
-   * @param listener runs when {@link #checkForGuard} has new results; must not block
+   * @param listener runs when {@link #checkForGuard} or {@link #failing} has new results; must not
+   *     block
    */
-  public void attachGuard(Reachability saved, Runnable listener) {
-    onGuardResults = listener;
+  public void attach(Reachability saved, ZonePreference preference, Runnable listener) {
+    onResults = listener;
     synchronized (guard) {
       guard.restore(saved, nanoTime.getAsLong());
+    }
+    synchronized (this) {
+      zones = preference;
+      reach.updatePreferred(snapshot, zones, nanoTime.getAsLong());
+    }
+    updateFailing(saved.failing());
+    if (!preference.services().isEmpty()) {
+      worker.start("reach", this::step, log);
+    }
+  }
+
+  private void updateFailing(Set<InetSocketAddress> reported) {
+    boolean hasChanged;
+    synchronized (this) {
+      Set<InetSocketAddress> next =
+          zones.services().isEmpty() ? Set.of() : reach.failing(reported, nanoTime.getAsLong());
+      hasChanged = !next.equals(failing);
+      failing = next;
+    }
+    if (hasChanged) {
+      onResults.run();
     }
   }
 
@@ -176,6 +220,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       snapshot = next;
       used = present;
       reach.updateTargets(next, present, now);
+      reach.updatePreferred(next, zones, now);
     }
     reach.balancerFailures(balancers.get(), now);
   }
@@ -204,7 +249,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       nextConnection = begin + due.size() * NANOS_PER_CONNECTION;
     }
     if (!forGuard.isEmpty() && recordForGuard(forGuard, failures, begin)) {
-      onGuardResults.run();
+      onResults.run();
     }
     long now = nanoTime.getAsLong();
     long wait;
@@ -218,6 +263,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       uses = List.copyOf(reach.uses(now));
       wait = Math.max(forGuard.isEmpty() ? reach.remaining(now) : 0, nextConnection - now);
     }
+    updateFailing(failingRequests.get());
     logChanges();
     return Math.max(0, Math.min(wait, POLL_NANOS));
   }

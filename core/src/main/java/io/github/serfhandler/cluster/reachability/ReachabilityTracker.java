@@ -4,6 +4,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
@@ -12,6 +13,7 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,6 +38,10 @@ import java.util.stream.Stream;
  * seconds and then every 10 seconds. The instance counts as unreachable once connections have
  * failed for {@link #FAILURE_THRESHOLD}. A stable, healthy cluster therefore makes no connections.
  *
+ * <p>The exception is a service with a {@link ZonePreference} that no load balancer checks. Every
+ * 10 seconds, as many instances in the own zone are probed as the minimum requires, in round-robin
+ * order. If one of them fails, the others are probed at once.
+ *
  * <p>If a load balancer reports the results of its own health checks, those take precedence. The
  * load balancer needs a few seconds, and until then a failed connection counts as an unconfirmed
  * failure.
@@ -51,6 +57,12 @@ final class ReachabilityTracker {
    * The time within which a load balancer is expected to report an instance that it cannot reach.
    */
   static final Duration BALANCER_DELAY = Duration.ofSeconds(25);
+
+  /**
+   * How long an endpoint stays {@link #failing} after the last evidence. A restarted load balancer
+   * or daemon finds a lasting failure again within this time.
+   */
+  private static final Duration FAILBACK_DELAY = Duration.ofSeconds(20);
 
   private static final Dependency UNUSED = new Dependency("", false, false);
   private static final long SECOND = 1_000_000_000L;
@@ -89,6 +101,9 @@ final class ReachabilityTracker {
 
     /** When the first failed attempt since the last success started. */
     long failingSince;
+
+    /** Whether the zone preference bypasses other zones in favour of this target. */
+    boolean isPreferred;
 
     boolean isScheduled;
 
@@ -139,6 +154,7 @@ final class ReachabilityTracker {
 
   private final RandomGenerator random;
   private final Map<Target, Absent> absent = new HashMap<>();
+  private final Map<InetSocketAddress, Long> failedAt = new HashMap<>();
 
   /** The services of which an instance has been reached, which confirms an inferred dependency. */
   private final Set<String> confirmed = new HashSet<>();
@@ -146,7 +162,10 @@ final class ReachabilityTracker {
   private String self = "";
   private Map<String, Dependency> used = Map.of();
   private final SortedMap<String, ServiceTargets> targets = new TreeMap<>();
-  private Map<String, Unreached> balancerFailures = Map.of();
+  private int zoneMinimum;
+
+  /** The reasons by service and node. */
+  private Map<String, Map<String, Reason>> balancerFailures = Map.of();
 
   ReachabilityTracker(RandomGenerator random) {
     this.random = random;
@@ -171,6 +190,63 @@ final class ReachabilityTracker {
       }
     }
     absent.values().removeIf(one -> now - one.since() > ABSENT_NANOS);
+  }
+
+  /** Marks the targets on which a zone preference relies. Must follow {@link #updateTargets}. */
+  void updatePreferred(Snapshot snapshot, ZonePreference zones, long now) {
+    zoneMinimum =
+        zones.services().isEmpty() || snapshot.zoneOf(self).isEmpty() ? 0 : zones.minimum();
+    Predicate<Instance> isLocal = one -> ZonePreference.isInOwnZone(one, snapshot);
+    targets.forEach(
+        (service, found) -> {
+          boolean canFailOver =
+              zoneMinimum > 0
+                  && zones.appliesTo(service, found.instances())
+                  && !found.instances().stream().allMatch(isLocal);
+          Set<Instance> loaded =
+              canFailOver ? new HashSet<>(Instance.withLoad(found.instances())) : Set.of();
+          for (ProbeState state : found.states()) {
+            state.isPreferred =
+                canFailOver && loaded.contains(state.instance) && isLocal.test(state.instance);
+          }
+          if (canFailOver) {
+            schedulePreferred(service, now);
+          }
+        });
+  }
+
+  /**
+   * Returns the preferred targets that are presumed reachable, unless a load balancer checks them.
+   */
+  private Stream<ProbeState> preferred(String service) {
+    return use(service).isChecked()
+        ? Stream.empty()
+        : targetsOf(service).states().stream()
+            .filter(state -> state.isPreferred && state.failure.isEmpty());
+  }
+
+  private void schedulePreferred(String service, long now) {
+    long scheduled = preferred(service).filter(state -> state.isScheduled).count();
+    preferred(service)
+        .filter(state -> !state.isScheduled)
+        .sorted(Comparator.comparingLong(state -> state.triedAt - now))
+        .limit(Math.max(0, zoneMinimum - scheduled))
+        .forEach(state -> state.schedule(now + MAX_PAUSE_NANOS));
+  }
+
+  /**
+   * Returns the endpoints that do not count towards the minimum of the zone preference: those that
+   * were unreachable or reported within the last {@link #FAILBACK_DELAY}.
+   *
+   * @param reported the endpoints that are known to fail by other means
+   */
+  Set<InetSocketAddress> failing(Set<InetSocketAddress> reported, long now) {
+    reported.forEach(endpoint -> failedAt.put(endpoint, now));
+    all()
+        .filter(state -> state.isPreferred && !failure(state).isEmpty())
+        .forEach(state -> failedAt.put(state.instance.endpoint(), now));
+    failedAt.values().removeIf(time -> now - time >= FAILBACK_DELAY.toNanos());
+    return new HashSet<>(failedAt.keySet());
   }
 
   private ServiceTargets targetsOf(String service) {
@@ -228,11 +304,13 @@ final class ReachabilityTracker {
    * scheduled to track how long the failure lasts.
    */
   void balancerFailures(List<Unreached> unreached, long now) {
-    Map<String, Unreached> before = balancerFailures;
+    Map<String, Map<String, Reason>> before = balancerFailures;
     balancerFailures = new HashMap<>();
-    unreached.forEach(one -> balancerFailures.put(one.service(), one));
-    for (Unreached one : balancerFailures.values()) {
-      for (ProbeState state : targetsOf(one.service()).states()) {
+    for (Unreached one : unreached) {
+      balancerFailures.computeIfAbsent(one.service(), any -> new HashMap<>()).putAll(one.reasons());
+    }
+    for (String service : balancerFailures.keySet()) {
+      for (ProbeState state : targetsOf(service).states()) {
         if (!state.isScheduled
             && !reason(state, balancerFailures).isEmpty()
             && reason(state, before).isEmpty()) {
@@ -242,11 +320,10 @@ final class ReachabilityTracker {
     }
   }
 
-  private static Reason reason(ProbeState state, Map<String, Unreached> balancerFailures) {
-    Unreached one = balancerFailures.get(state.service);
-    return one == null
-        ? Reason.NONE
-        : one.reasons().getOrDefault(state.instance.node(), Reason.NONE);
+  private static Reason reason(ProbeState state, Map<String, Map<String, Reason>> failures) {
+    return failures
+        .getOrDefault(state.service, Map.of())
+        .getOrDefault(state.instance.node(), Reason.NONE);
   }
 
   /** Returns up to {@code max} targets for which a connection is due. */
@@ -272,7 +349,15 @@ final class ReachabilityTracker {
   void recordResult(Target target, Reason failure, long begin) {
     for (ProbeState state : targetsOf(target.service()).states()) {
       if (state.instance.equals(target.instance())) {
+        if (state.isPreferred && state.failure.isEmpty() && !failure.isEmpty()) {
+          preferred(state.service)
+              .filter(other -> other.dueIn(begin) > 0)
+              .forEach(other -> other.schedule(begin));
+        }
         recordResult(state, failure, begin);
+        if (state.isPreferred) {
+          schedulePreferred(state.service, begin);
+        }
       }
     }
   }

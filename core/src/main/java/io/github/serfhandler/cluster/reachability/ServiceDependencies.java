@@ -97,7 +97,7 @@ final class ServiceDependencies {
         present.files.stream()
             .filter(file -> file.renderer().uses(service))
             .map(file -> new Dependency(file.renderer().balancer(), file.live().isPresent(), false))
-            .reduce((one, other) -> one.program.isEmpty() ? other : one);
+            .reduce((one, other) -> one.program.isEmpty() || other.isChecked ? other : one);
     if (present.named.isPresent()) {
       return present.named.get().contains(service)
           ? ofFile.or(() -> Optional.of(new Dependency("", false, false)))

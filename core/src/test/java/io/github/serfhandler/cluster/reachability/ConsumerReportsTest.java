@@ -66,7 +66,8 @@ class ConsumerReportsTest {
   @Test
   void weighsWhatOneUserSeesByWhatTheOthersSee() {
     assertThat(judged(use("lb1"), use("app1"))).isEmpty();
-    assertThat(judged(use("lb1", "web2"), use("lb2"))).containsExactly("note lb1");
+    assertThat(judged(use("lb1", "web2"), use("lb2"))).containsExactly("warning lb1");
+    assertThat(judged(use("app1", "web2"), use("lb2"))).containsExactly("note app1");
     assertThat(judged(use("lb1", "web2"))).containsExactly("warning lb1");
     assertThat(judged(use("lb1", "web2"), use("app1", "web2")))
         .containsExactly("warning app1", "warning lb1");
@@ -87,14 +88,14 @@ class ConsumerReportsTest {
 
   @Test
   void replacesTheOwnReportOfANodeOnlyIfItsResponseHasArrived() {
-    ConsumerReport use = use("lb1", "web2");
+    ConsumerReport use = use("app1", "web2");
     Problem told = use.problem(List.of()).found(1234);
     assertThat(ConsumerReports.NONE.mergeProblems(List.of(told))).containsExactly(told);
     assertThat(sent("[]", List.of(use, use("lb2"))).mergeProblems(List.of(told)))
         .singleElement()
         .returns(true, Problem::isNote)
         .returns(1234L, Problem::since);
-    assertThat(sent("[]", List.of(use("lb1"))).mergeProblems(List.of(told))).isEmpty();
+    assertThat(sent("[]", List.of(use("app1"))).mergeProblems(List.of(told))).isEmpty();
   }
 
   @Test
@@ -169,7 +170,7 @@ class ConsumerReportsTest {
   }
 
   @Test
-  void hasOthersConnectAgainIfOnlyTheyMakeItANote() {
+  void hasOthersConnectAgainIfTheyContradictAFailure() {
     assertThat(sent("", List.of(use("lb1", "web2"), use("app1"))).disputed())
         .contains(new ReachabilityQuery(Map.of("web2", 60L)));
     assertThat(sent("", List.of(use("lb1", "web2"), use("app1", "web2"))).disputed()).isEmpty();

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
@@ -16,6 +17,8 @@ import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.testing.Sites;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +28,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 public class ReachabilityTrackerTest {
   private static final long SECOND = 1_000_000_000L;
@@ -249,5 +254,77 @@ public class ReachabilityTrackerTest {
   private static ConsumerReport reached(String program, int instances) {
     return new ConsumerReport(
         "lb1", program, "shop/web", instances, instances, new TreeMap<>(), false, false);
+  }
+
+  private void preferZone(Dependency use, int minimum, String instances) {
+    Snapshot snapshot = Sites.of(instances);
+    reach.updateTargets(snapshot, Map.of("shop/web", use), now);
+    reach.updatePreferred(snapshot, new ZonePreference(Set.of("*"), minimum), now);
+    List<String> unused = run(1);
+  }
+
+  private Set<InetSocketAddress> failingAfter(int seconds) {
+    Set<InetSocketAddress> failing = Set.of();
+    for (int i = 0; i < seconds; i++) {
+      List<String> unused = run(1);
+      failing = reach.failing(Set.of(), now);
+    }
+    return failing;
+  }
+
+  private static Unreached lostByBalancer(String node) {
+    return new Unreached("shop/web", new TreeMap<>(Map.of(node, Reason.of(Code.REFUSED))), false);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a1 a2 a3 b1,   1, a1:80 a2:80 a3:80",
+    "a1 a2 a3 a4 b1, 2, a1:80 a1:80 a2:80 a2:80 a3:80 a4:80",
+    "a1 a2:idle b1, 1, a1:80 a1:80 a1:80",
+    "a1 a2,         1, ''",
+    "a1:active b1,  1, ''",
+    "a1:unchecked b1, 1, ''",
+  })
+  void keepsProbingOnlyWhatAZonePreferenceNeeds(String instances, int minimum, String expected) {
+    preferZone(NGINX, minimum, instances);
+    assertThat(String.join(" ", run(30).stream().sorted().toList())).isEqualTo(expected);
+  }
+
+  @Test
+  void noticesThatThePreferredZoneIsBlockedAndRepaired() {
+    preferZone(ASKED, 1, "a1 a2 a3 b1");
+    closed.addAll(List.of("a1", "a2", "a3"));
+    assertThat(failingAfter(21)).hasSize(3);
+    assertThat(failingAfter(600)).hasSize(3);
+    closed.clear();
+    assertThat(failingAfter(31)).isEmpty();
+    assertThat(run(30)).hasSize(3);
+  }
+
+  @Test
+  void aShortInterruptionCausesNoFailover() {
+    preferZone(NGINX, 1, "a1 b1");
+    closed.add("a1");
+    assertThat(failingAfter(15)).isEmpty();
+    closed.clear();
+    assertThat(failingAfter(15)).isEmpty();
+  }
+
+  @Test
+  void aFailoverOutlastsARestartOfTheLoadBalancer() {
+    preferZone(HAPROXY, 1, "a1 b1");
+    assertThat(run(600)).isEmpty();
+    reach.balancerFailures(List.of(lostByBalancer("a1")), now);
+    assertThat(failingAfter(1)).containsExactly(Sites.endpoint("a1"));
+    reach.balancerFailures(List.of(), now);
+    assertThat(failingAfter(19)).hasSize(1);
+    assertThat(failingAfter(1)).isEmpty();
+  }
+
+  @Test
+  void combinesTheFailuresOfTwoLoadBalancers() {
+    follow(HAPROXY, web(1), web(2), web(3));
+    reach.balancerFailures(List.of(lostByBalancer("web1"), lostByBalancer("web2")), now);
+    assertThat(use().unreached()).containsOnlyKeys("web1", "web2");
   }
 }

@@ -9,6 +9,7 @@ import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
 import io.github.serfhandler.haproxy.HaproxySettings;
+import io.github.serfhandler.haproxy.HaproxyUpdater;
 import io.github.serfhandler.render.EnvRenderer;
 import io.github.serfhandler.render.NginxRenderer;
 import io.github.serfhandler.render.Renderer;
@@ -75,5 +76,20 @@ class ServiceDependenciesTest {
     assertThat(with(Optional.of(List.of(WEB)), new EnvRenderer()))
         .isEqualTo(Map.of("shop/web", new Dependency("", false, false)));
     assertThat(with(Optional.of(List.of()), new NginxRenderer())).isEmpty();
+  }
+
+  @Test
+  void nginxDoesNotHideTheChecksOfHaproxy() {
+    HaproxySettings settings = HaproxySettings.builder().socket(Path.of("/unused.sock")).build();
+    FileSpec nginx = FileSpec.of(folder.resolve("a"), new NginxRenderer()).build();
+    FileSpec haproxy =
+        FileSpec.of(folder.resolve("b"), new HaproxyRenderer(settings))
+            .live(new HaproxyUpdater(settings))
+            .build();
+    for (List<FileSpec> files : List.of(List.of(nginx, haproxy), List.of(haproxy, nginx))) {
+      services.configure(Optional.empty(), files);
+      assertThat(services.dependenciesIn(SNAPSHOT.view(), 0))
+          .containsEntry("shop/web", new Dependency("HAProxy", /* isChecked= */ true, false));
+    }
   }
 }

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.ZoneProblems;
+import java.util.List;
 import java.util.Optional;
 
 /** Explains this node's own choice of an instance: its reachability and its zone. Stateless. */
@@ -51,7 +52,10 @@ final class WhySelection {
     } else if (!choice.isFailover() && isLocal) {
       finding = "this node uses its own zone " + own;
     } else {
-      finding = "this node uses all zones, because " + ZoneProblems.failoverReason(zones, snapshot);
+      String service = instance.source().product() + "/" + instance.source().service();
+      finding =
+          "this node uses all zones, because "
+              + ZoneProblems.failoverReason(zones, snapshot, List.of(service));
     }
     return WhyInstance.condition(
         isBypassed ? Result.FAIL : Result.OK, ZONE, finding + " (prefer_zone)", "");

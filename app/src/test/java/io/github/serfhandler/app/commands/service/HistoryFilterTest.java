@@ -42,4 +42,13 @@ class HistoryFilterTest {
                 .collect(Collectors.joining()))
         .isEqualTo(times);
   }
+
+  @ParameterizedTest
+  @CsvSource({"shop/web, true", "web, true", "shop/db, false"})
+  void selectsTheProblemsOfAService(String name, boolean isSelected) {
+    for (Kind kind : List.of(Kind.PROBLEM, Kind.SOLVED)) {
+      Change change = new Change(1, 1, kind, "", "shop/web", "instance_outlier", "");
+      assertThat(new HistoryFilter(name, "").test(change)).isEqualTo(isSelected);
+    }
+  }
 }
