@@ -47,6 +47,19 @@ public record Snapshot(
     failing = Collections.unmodifiableSet(new HashSet<>(failing));
   }
 
+  /** Creates a snapshot without failing endpoints. */
+  public Snapshot(
+      String self,
+      Catalog catalog,
+      View view,
+      Map<String, Double> distances,
+      Map<String, Node> lost,
+      ProductSubscription subscription,
+      View allZones,
+      Set<Instance> unreachable) {
+    this(self, catalog, view, distances, lost, subscription, allZones, unreachable, Set.of());
+  }
+
   /** Creates a snapshot without a zone preference and without unreachable instances. */
   public Snapshot(
       String self,

@@ -20,6 +20,7 @@ final class RequestModule implements AgentModule {
     registry.lifecycle.add(Part.FILES, monitor::close);
     registry.report(Duration.ZERO, monitor::problems);
     registry.metrics.add(monitor::collect);
-    monitor.start(instance -> {});
+    context.state().cluster().reach().watchRequests(monitor::impaired);
+    monitor.start(context.state().checkRequests()::request);
   }
 }

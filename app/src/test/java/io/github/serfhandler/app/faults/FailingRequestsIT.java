@@ -9,6 +9,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +39,10 @@ class FailingRequestsIT {
       services: [{name: shop/web, port: 8080, checks: [{http: "http://127.0.0.1:8080/health"}]}]
       """;
 
-  /** Fails its requests, and logs that, if its file "mode" or the key shop/app says "broken". */
+  /**
+   * Fails its requests, and logs that, if its file "mode" or the key shop/app says "broken". The
+   * file "health" does the same for its health page.
+   */
   private static final String APPLICATION =
       """
       import http.server, pathlib, sys
@@ -50,7 +54,7 @@ class FailingRequestsIT {
               return False
       class Handler(http.server.BaseHTTPRequestHandler):
           def do_GET(self):
-              fails = self.path != "/health" and (says_broken("mode") or says_broken("conf/shop/app.json"))
+              fails = says_broken("health") if self.path == "/health" else says_broken("mode") or says_broken("conf/shop/app.json")
               if fails:
                   print("failed", flush=True)
               self.wfile.write(b"HTTP/1.1 %d X\\r\\nContent-Length: 4\\r\\n\\r\\n%s" % (500 if fails else 200, folder.name.encode()))
@@ -181,6 +185,35 @@ class FailingRequestsIT {
     trial.report(
         "%d requests failed before the ejection, and %d of %d afterwards",
         failedBefore, failed, sent);
+  }
+
+  @Fault("an instance fails its requests and its health page long before the next check")
+  void asksTheNodeOfAFailingInstanceToCheckIt(Trial trial) {
+    Host web = HOSTS.get(3);
+    restart(web, SERVICE.replace("}]}]", ", interval: 1h}]}]"));
+    repair();
+    try {
+      web.write("health", "broken");
+      web.write("mode", "broken");
+      Duration begin = requests.now();
+      Waiting.until(
+          "the API of another node",
+          () ->
+              assertThat(SoakCluster.get(HOSTS.get(1), "/v1/health/service/web?passing"))
+                  .hasSize(2));
+      trial.report(
+          "out of rotation on another node after %.1f s; %d requests failed",
+          requests.now().minus(begin).toMillis() / 1e3, requests.failures().size());
+    } finally {
+      web.write("health", "");
+      restart(web, SERVICE);
+    }
+  }
+
+  private static void restart(Host web, String service) {
+    web.agent().stop();
+    web.write("serf-handler.yml", web.here(SETTINGS + service));
+    web.agent().start();
   }
 
   @Fault("a rolling update breaks the requests, but not the check")

@@ -70,6 +70,14 @@ public final class WhyCommand {
   private static final int MAX_CONNECTIONS = 20;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
+  /** The problems of instances that are in rotation, which no step of a trace would show. */
+  private static final Set<ProblemCode> PROBLEMS_IN_ROTATION =
+      Set.of(
+          ProblemCode.INSTANCE_OUTLIER,
+          ProblemCode.REQUESTS_FAILING,
+          ProblemCode.CHECK_UNSTABLE,
+          ProblemCode.MULTIPLE_ACTIVE);
+
   private final Invocation invocation;
   private final Settings settings;
   private final SerfReader client;
@@ -116,7 +124,7 @@ public final class WhyCommand {
       command.warnings.stream().distinct().forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
       if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
-        command.printOtherConsumers(service, invocation.argument(1));
+        command.printProblems(service, invocation.argument(1));
       }
       int status = command.print(service, instances);
       if (!invocation.value(Rows.FORMAT)) {
@@ -342,22 +350,18 @@ public final class WhyCommand {
     return ConnectProbe.failures(endpoints, CONNECT_TIMEOUT);
   }
 
-  private List<Problem> failingRequests(String service) throws InterruptedException {
+  private List<Problem> problemsInRotation(String service) throws InterruptedException {
     return allProblems().stream()
         .filter(one -> one.about().equals(service))
-        .filter(
-            one ->
-                one.code() == ProblemCode.INSTANCE_OUTLIER
-                    || one.code() == ProblemCode.REQUESTS_FAILING)
+        .filter(one -> PROBLEMS_IN_ROTATION.contains(one.code()))
         .toList();
   }
 
   /**
    * Prints the other consumers that cannot reach a service, or its instances on one node, and the
-   * load balancers whose requests to the service fail.
+   * {@link #PROBLEMS_IN_ROTATION} of the service.
    */
-  private void printOtherConsumers(String service, Optional<String> node)
-      throws InterruptedException {
+  private void printProblems(String service, Optional<String> node) throws InterruptedException {
     String name = ServiceTags.withoutPort(service);
     List<ConsumerReport> users =
         ClusterReport.uses(settings, client, snapshot.catalog(), Set.of(name)).of(name);
@@ -370,10 +374,7 @@ public final class WhyCommand {
             .map(use -> use.problem(users))
             .toList();
     List<String> lines = new ArrayList<>(CatalogCommands.lines(problems));
-    if (users.stream().anyMatch(ConsumerReport::isBalancer)
-        || files.stream().anyMatch(file -> file.live().isPresent())) {
-      lines.addAll(CatalogCommands.lines(failingRequests(name)));
-    }
+    lines.addAll(CatalogCommands.lines(problemsInRotation(name)));
     lines.forEach(this::print);
     if (!lines.isEmpty()) {
       print("");
