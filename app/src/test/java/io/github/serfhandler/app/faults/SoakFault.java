@@ -14,6 +14,8 @@ record SoakFault(String name, Runnable cause, Runnable repair, Predicate<Problem
   /** The kinds of faults. */
   enum Type {
     APPLICATION_CRASH,
+    APPLICATION_ERRORS,
+    APPLICATION_HANG,
     DAEMON_CRASH,
     SERF_CRASH,
     POWER_LOSS,
@@ -37,6 +39,20 @@ record SoakFault(String name, Runnable cause, Runnable repair, Predicate<Problem
     return switch (type) {
       case APPLICATION_CRASH ->
           new SoakFault(name, web.server()::close, web.server()::start, namesNode);
+      case APPLICATION_ERRORS ->
+          new SoakFault(
+              name,
+              () -> web.respondWith(500),
+              () -> web.respondWith(200),
+              problem ->
+                  problem.code() == ProblemCode.INSTANCE_OUTLIER
+                      && (problem.text() + problem.reason()).contains(host.name()));
+      case APPLICATION_HANG ->
+          new SoakFault(
+              name,
+              () -> web.signalWorkers("STOP"),
+              () -> web.signalWorkers("CONT"),
+              namesNode.and(problem -> problem.code() == ProblemCode.INSTANCE_UNHEALTHY));
       case DAEMON_CRASH -> new SoakFault(name, host.agent()::close, host.agent()::start, namesNode);
       case SERF_CRASH -> new SoakFault(name, host.serf()::close, host.serf()::start, namesNode);
       case POWER_LOSS ->

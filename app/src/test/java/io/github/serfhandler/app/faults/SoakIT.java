@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Timeout;
@@ -31,7 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Alternates overlapping faults with quiet periods, for {@code -Dfaults.minutes}. The seed
  * determines the whole schedule. Progress is written to {@code target/soak.log}, and the logs of
- * the nodes are kept after a failure.
+ * the nodes are kept after a failure. {@code -Dfaults.types} replaces the random choice of each
+ * round with a comma-separated list of {@link SoakFault.Type}s.
  */
 class SoakIT {
   private static final Path LOG = Path.of("target", "soak.log");
@@ -56,6 +58,7 @@ class SoakIT {
   private final List<CompletableFuture<Void>> scheduled = new ArrayList<>();
   private SoakCluster cluster;
   private Random random;
+  private int faultCount;
   private volatile boolean isRotationPending;
 
   @Fault("overlapping faults, writes, rolling updates and key rotations on 12 nodes in two zones")
@@ -89,7 +92,7 @@ class SoakIT {
           "seed %d, %d minutes, %d faults, %d acknowledged writes, none lost; %d of %d requests failed, none in a quiet period",
           trial.seed(),
           Duration.ofNanos(System.nanoTime() - begin).toMinutes(),
-          round * FAULTS_PER_ROUND,
+          faultCount,
           writes.acknowledged(),
           failedRequests(),
           cluster.clients().stream().mapToLong(Requests::count).sum());
@@ -113,8 +116,8 @@ class SoakIT {
     log("round " + round);
     List<WebHost> spared = shuffled(cluster.webs());
     List<SoakFault> faults = new ArrayList<>();
-    List<SoakFault.Type> types =
-        shuffled(List.of(SoakFault.Type.values())).subList(0, FAULTS_PER_ROUND);
+    List<SoakFault.Type> types = chooseTypes();
+    faultCount += types.size();
     for (SoakFault.Type type : types) {
       WebHost victim =
           spared.stream()
@@ -148,6 +151,13 @@ class SoakIT {
     repair(lasting);
     scheduled.forEach(CompletableFuture::join);
     scheduled.clear();
+  }
+
+  private List<SoakFault.Type> chooseTypes() {
+    String named = System.getProperty("faults.types", "");
+    return named.isEmpty()
+        ? shuffled(List.of(SoakFault.Type.values())).subList(0, FAULTS_PER_ROUND)
+        : Stream.of(named.split(",", -1)).map(SoakFault.Type::valueOf).toList();
   }
 
   private void scheduleWrites(int round) {

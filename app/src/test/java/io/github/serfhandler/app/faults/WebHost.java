@@ -40,7 +40,7 @@ final class WebHost {
         scgi_temp_path FOLDER/temp;
         server {
           include FOLDER/listen.conf;
-          location / { return 200 "ANSWER"; }
+          location / { return STATUS "ANSWER"; }
           location /health { return HEALTH "ok"; }
         }
       }
@@ -49,6 +49,7 @@ final class WebHost {
   private final Host host;
   private final Unit server;
   private int version;
+  private int status = 200;
 
   WebHost(Host host) {
     this.host = host;
@@ -123,11 +124,28 @@ final class WebHost {
     write("200");
   }
 
+  /** Makes the running web server respond to requests with this status, and pass its check. */
+  void respondWith(int next) {
+    status = next;
+    write("200");
+    server.signal("HUP");
+  }
+
+  /** Sends a signal to the processes that serve requests. STOP leaves the port open. */
+  void signalWorkers(String name) {
+    List<ProcessHandle> workers = ProcessHandle.of(server.pid()).orElseThrow().children().toList();
+    assertThat(workers).as("the workers of nginx").isNotEmpty();
+    for (ProcessHandle worker : workers) {
+      String ignored = host.run("kill -s \"$1\" \"$2\"", name, String.valueOf(worker.pid()));
+    }
+  }
+
   private void write(String health) {
     host.write(
         "nginx.conf",
         NGINX
             .replace("FOLDER", host.folder().toString())
+            .replace("STATUS", String.valueOf(status))
             .replace("ANSWER", answer())
             .replace("HEALTH", health));
   }
