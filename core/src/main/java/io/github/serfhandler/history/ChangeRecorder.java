@@ -17,6 +17,7 @@ import io.github.serfhandler.handler.dispatch.HandlerStatus;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Names;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -55,6 +56,13 @@ public final class ChangeRecorder {
 
   private static final Set<ProblemCode> RECORDED_ELSEWHERE =
       EnumSet.of(ProblemCode.ROLLOUT_ROLLED_BACK, ProblemCode.NODE_ISOLATED);
+
+  /** The problems whose text changes with the affected instances, which does not resolve them. */
+  private static final Set<ProblemCode> CHANGING_TEXT =
+      EnumSet.of(
+          ProblemCode.INSTANCE_UNREACHABLE,
+          ProblemCode.INSTANCE_OUTLIER,
+          ProblemCode.MULTIPLE_ACTIVE);
 
   private final History history;
   private final String started;
@@ -145,22 +153,22 @@ public final class ChangeRecorder {
     }
   }
 
-  /** Records this node's problems that have appeared or been resolved. */
+  /** Records the problems that have appeared or been resolved. */
   public void problems(List<Problem> own) {
     Map<String, Problem> next = new LinkedHashMap<>();
     own.stream()
         .filter(one -> !one.isNote() && !RECORDED_ELSEWHERE.contains(one.code()))
-        .forEach(one -> next.putIfAbsent(key(one), one));
+        .forEach(one -> next.putIfAbsent(one.text(), one));
     problems.forEach(
-        (key, one) -> {
-          if (!next.containsKey(key)) {
+        (text, one) -> {
+          if (!next.containsKey(text)
+              && next.values().stream().noneMatch(other -> replaces(other, one))) {
             add(Kind.SOLVED, one, " – resolved");
           }
         });
     next.forEach(
-        (key, one) -> {
-          Problem before = problems.get(key);
-          if (before == null || !before.text().equals(one.text())) {
+        (text, one) -> {
+          if (!problems.containsKey(text)) {
             String reason =
                 QUOTING.contains(one.kind())
                     ? FailureCause.withoutOutput(one.reason())
@@ -171,9 +179,11 @@ public final class ChangeRecorder {
     problems = next;
   }
 
-  /** Identifies a problem. The loss of a second backend changes the text, but resolves nothing. */
-  private static String key(Problem problem) {
-    return problem.code() == ProblemCode.INSTANCE_UNREACHABLE ? problem.identity() : problem.text();
+  private boolean replaces(Problem next, Problem old) {
+    return CHANGING_TEXT.contains(old.code())
+        && next.code() == old.code()
+        && next.about().equals(old.about())
+        && !problems.containsKey(next.text());
   }
 
   private void add(Kind kind, Problem problem, String suffix) {
@@ -182,8 +192,12 @@ public final class ChangeRecorder {
     boolean isOfService =
         problem.kind() == Problem.Kind.SERVICE || problem.kind() == Problem.Kind.REACH;
     String series = isOfService ? problem.code().word() : "";
+    boolean needsNodes =
+        problem.kind() == Problem.Kind.REACH || problem.code() == ProblemCode.MULTIPLE_ACTIVE;
+    String prefix =
+        needsNodes && !problem.nodes().isEmpty() ? Names.of(problem.nodes()) + ": " : "";
     Change change =
-        new Change(now, now, kind, "", subject(problem), series, problem.text() + suffix);
+        new Change(now, now, kind, "", subject(problem), series, prefix + problem.text() + suffix);
     history.find(to -> to.accept(change));
   }
 

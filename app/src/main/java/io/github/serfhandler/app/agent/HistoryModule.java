@@ -14,6 +14,7 @@ import io.github.serfhandler.history.ChangeRecorder;
 import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +52,9 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
     // The problem list has these among the cluster's, because other consumers affect their
     // severity.
     own.addAll(context.state().cluster().reach().problems());
+    context.state().problems().last().stream()
+        .filter(one -> one.code() == ProblemCode.MULTIPLE_ACTIVE)
+        .forEach(own::add);
     recorder.problems(own);
   }
 

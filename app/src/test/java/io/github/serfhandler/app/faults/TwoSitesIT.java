@@ -88,6 +88,44 @@ class TwoSitesIT {
     }
   }
 
+  @Fault("a firewall blocks the instance in the preferred zone, and the daemon restarts")
+  @FullRunOnly
+  void failsOverWhileTheOwnZoneIsUnreachable(Trial trial) {
+    Host balancer = sites.balancer();
+    try (Clients clients = clientsWith(preferZone, sites.local())) {
+      localWeb().host().drop("ipproto tcp dport " + WebHost.PORT);
+      double failover = secondsUntilInRotation(sites.all());
+      clients.loadBalanced().forEach(requests -> requests.awaitOnly(remoteAnswers()));
+      String failures = clients.failures();
+      try (Requests later = Requests.start(balancer.folder().resolve("www.sock"))) {
+        assertThat(balancer.command("why", "shop/web", "east1").out()).contains("uses all zones");
+        balancer.agent().restart();
+        Waiting.until(
+            "the problems",
+            () -> assertThat(problemCodes()).contains("zone_failover", "instance_unreachable"));
+        later.awaitOnly(remoteAnswers());
+
+        localWeb().host().dropNothing();
+        double failback = secondsUntilInRotation(sites.local());
+        clients.awaitOnly(sites.local());
+        later.finish();
+        later.assertNoneFailed();
+        assertThat(balancer.command("history", "shop/web").out())
+            .contains(
+                "west2: HAProxy reaches 3 of 4", "apart from west1", "no longer uses other zones");
+        trial.report(
+            "all zones after %.0f s; %s; then 0 of %d through HAProxy; back %.0f s after the repair",
+            failover, failures, later.count(), failback);
+      }
+    } finally {
+      String ignored = localWeb().host().run("ip rule flush pref 10");
+    }
+  }
+
+  private static String[] remoteAnswers() {
+    return sites.remote().stream().map(WebHost::answer).toArray(String[]::new);
+  }
+
   @Fault("instances in two zones are drained and restarted")
   @FullRunOnly
   void losesNoRequestWhenInstancesAreDrained(Trial trial) {
