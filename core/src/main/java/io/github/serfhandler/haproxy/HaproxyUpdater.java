@@ -202,9 +202,13 @@ public final class HaproxyUpdater implements LiveUpdate {
     return result;
   }
 
+  void resumeRequests(HaproxyUpdater earlier) {
+    requests.resume(earlier.requests);
+  }
+
   void endEjections() throws LiveUpdateException, InterruptedException {
     if (traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
-      requests.reset();
+      traffic().forEach(ServiceTraffic::suspendEjections);
       applyEjections();
     }
   }

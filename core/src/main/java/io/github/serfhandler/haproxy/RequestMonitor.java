@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -28,32 +29,35 @@ import java.util.stream.Stream;
  * Watches the requests of all HAProxy processes that this node updates through their sockets.
  * Thread-safe. Each has a task on the shared threads, which never waits for a disk.
  */
-public final class RequestMonitor implements AutoCloseable {
+public final class RequestMonitor {
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
-  private final Map<Path, HaproxyUpdater> updaters = new LinkedHashMap<>();
+  private volatile Map<Path, HaproxyUpdater> updaters = Map.of();
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
   private final System.Logger log;
 
-  /** Creates a monitor for those of the files that HAProxy reads. */
-  public RequestMonitor(List<FileSpec> files, System.Logger log) {
+  public RequestMonitor(System.Logger log) {
     this.log = log;
-    for (FileSpec file : files) {
-      if (file.live().orElse(null) instanceof HaproxyUpdater updater) {
-        updaters.put(file.path(), updater);
-      }
-    }
   }
 
   /**
-   * Starts polling.
+   * Starts polling for those of the files that HAProxy reads. After {@link #stop}, a file with the
+   * same path keeps its counts and verdicts.
    *
    * @param suspects receives an instance after each poll that shows errors or silence; must not
    *     block
    */
-  public void start(Consumer<Instance> suspects) {
+  public void start(List<FileSpec> files, Consumer<Instance> suspects) {
+    Map<Path, HaproxyUpdater> next = new LinkedHashMap<>();
+    for (FileSpec file : files) {
+      if (file.live().orElse(null) instanceof HaproxyUpdater updater) {
+        Optional.ofNullable(updaters.get(file.path())).ifPresent(updater::resumeRequests);
+        next.put(file.path(), updater);
+      }
+    }
+    updaters = next;
     updaters.forEach(
         (file, updater) -> {
           WorkerThread worker = WorkerThread.shared();
@@ -133,9 +137,9 @@ public final class RequestMonitor implements AutoCloseable {
   }
 
   /** Stops polling, and ends all ejections, because nothing would retry those instances. */
-  @Override
-  public void close() {
+  public void stop() {
     WorkerThread.closeAll(workers, CLOSE_TIMEOUT);
+    workers.clear();
     for (HaproxyUpdater updater : updaters.values()) {
       try {
         updater.endEjections();

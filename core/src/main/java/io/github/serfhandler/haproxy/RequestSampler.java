@@ -83,8 +83,8 @@ final class RequestSampler {
     List<Backend> result = new ArrayList<>(desired.size());
     for (Backend backend : desired) {
       Watched watched = backends.get(backend.name());
-      if (watched == null) {
-        boolean isSticky = settings.balance(backend.service()) == Balance.SOURCE;
+      boolean isSticky = settings.balance(backend.service()) == Balance.SOURCE;
+      if (watched == null || watched.traffic.isSticky() != isSticky) {
         watched = new Watched(new ServiceTraffic(backend.service().toString(), isSticky));
       }
       watched.wanted =
@@ -99,12 +99,9 @@ final class RequestSampler {
     return result;
   }
 
-  /** Ends all verdicts. */
-  void reset() {
-    long now = nanoTime.getAsLong();
-    for (ServiceTraffic service : traffic()) {
-      List<Instance> unused = service.record(Map.of(), /* isEjecting= */ false, now);
-    }
+  /** Takes over the counts and verdicts of a sampler that has stopped. */
+  void resume(RequestSampler earlier) {
+    backends = earlier.backends;
   }
 
   Result poll(boolean isEjecting) throws LiveUpdateException, InterruptedException {

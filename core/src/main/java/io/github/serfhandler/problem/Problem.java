@@ -170,7 +170,9 @@ public record Problem(
    * Returns an identifier that stays the same while the problem's numbers, reason and nodes change.
    */
   public String identity() {
-    return kind + " " + (about.isEmpty() ? text : about);
+    return (code.isIndependentOfRotation() ? code.name() : kind.name())
+        + " "
+        + (about.isEmpty() ? text : about);
   }
 
   /**

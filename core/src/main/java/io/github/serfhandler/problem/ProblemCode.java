@@ -168,6 +168,16 @@ public enum ProblemCode {
     return number;
   }
 
+  /**
+   * Returns whether the problem can exist although all instances of its service are in rotation.
+   */
+  public boolean isIndependentOfRotation() {
+    return this == INSTANCE_OUTLIER
+        || this == REQUESTS_FAILING
+        || this == CHECK_UNSTABLE
+        || this == MULTIPLE_ACTIVE;
+  }
+
   /** Returns the kind of the problems that are created with this code. */
   public Kind kind() {
     return kind;

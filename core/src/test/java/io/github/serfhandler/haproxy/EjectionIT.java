@@ -244,4 +244,17 @@ class EjectionIT {
     updater.endEjections();
     assertThat(requestsToFaulty(1)).isPositive();
   }
+
+  @Test
+  void keepsItsVerdictsThroughAReloadOfTheSettings() throws Exception {
+    startAndEject();
+    HaproxyUpdater earlier = updater;
+    earlier.endEjections();
+    updater = earlier.at(dir.resolve("cfg"));
+    updater.resumeRequests(earlier);
+    update(servers);
+    assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
+    poll();
+    assertThat(requestsToFaulty(2)).isZero();
+  }
 }

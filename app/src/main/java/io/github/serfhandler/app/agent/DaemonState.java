@@ -6,7 +6,9 @@ import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.haproxy.RequestMonitor;
 import io.github.serfhandler.history.ChangeRecorder;
 import io.github.serfhandler.history.History;
 import io.github.serfhandler.memberlist.SerfKey;
@@ -30,6 +32,7 @@ record DaemonState(
     GossipBudget budget,
     History history,
     ChangeRecorder recorder,
+    RequestMonitor requests,
     Watchdog watchdog) {
   /**
    * Creates the state.
@@ -61,6 +64,7 @@ record DaemonState(
         budget,
         history,
         new ChangeRecorder(history),
+        new RequestMonitor(Context.log(ManagedFiles.class)),
         Watchdog.ofThisProcess());
   }
 

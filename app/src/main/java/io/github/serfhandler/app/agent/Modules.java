@@ -46,8 +46,8 @@ final class Modules {
     HandlerModule handlers = modules.add(new HandlerModule(context, proxy, config, Duration.ZERO));
     SourceModule sources = modules.add(new SourceModule(context, config));
     modules.add(new MetadataModule(context, config, replication.exchange.local()));
-    RequestModule requests = modules.add(new RequestModule(context));
-    modules.add(new QueryModule(context, handlers.handlers, files.files, requests.monitor));
+    modules.add(new RequestModule(context));
+    modules.add(new QueryModule(context, handlers.handlers, files.files));
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);
     modules.add(new RolloutModule(context, config.replica, files, rules));

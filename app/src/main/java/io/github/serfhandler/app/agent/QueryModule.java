@@ -14,8 +14,7 @@ import io.github.serfhandler.membership.MembershipReport;
 import io.github.serfhandler.problem.Reason;
 
 /** Responds to the queries of other nodes about this node's files, services and status. */
-record QueryModule(
-    Context context, AgentHandlers handlers, ManagedFiles files, RequestMonitor requests)
+record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
     implements AgentModule {
   @Override
   public void register(Registry registry) {
@@ -25,6 +24,7 @@ record QueryModule(
           Reason reason = files.progress().cause();
           return reason.isEmpty() && query.inUse() ? cluster.reach().unreached(query) : reason;
         });
+    RequestMonitor requests = context.state().requests();
     NodeQueries queries = handlers.queries();
     queries.register(Queries.DOWN_REASONS, none -> context.state().services().downReasons());
     queries.register(Queries.STATUS, cluster::answer);

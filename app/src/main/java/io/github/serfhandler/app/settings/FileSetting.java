@@ -72,8 +72,7 @@ public final class FileSetting {
         "socket",
         "head",
         "drain",
-        "graceful",
-        "eject"),
+        "graceful"),
     /** Upstreams of nginx. */
     NGINX("product", "services", "balance", "keepalive", "zone"),
     /** Targets for the {@code file_sd} of Prometheus. */
@@ -208,7 +207,7 @@ public final class FileSetting {
       spec.checkFrame(NginxRenderer::checkFrame);
     } else if (format == Format.HAPROXY && haproxy.socket().isPresent()) {
       HaproxyUpdater updater = new HaproxyUpdater(complete, isGraceful(), checkCommand());
-      spec.live(fields.get(FileFields.EJECT).orElse(true) ? updater : updater.withoutEjection());
+      spec.live(settings.value(SettingsTable.FILES_EJECT) ? updater : updater.withoutEjection());
     }
     check().ifPresent(spec::check);
     program(FileFields.RELOAD)

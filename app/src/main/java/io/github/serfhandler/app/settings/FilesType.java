@@ -55,7 +55,6 @@ final class FilesType extends MappingType<FileSetting> {
     static final Field<Path> HEAD = field("head", ValueTypes.path("FILE"));
     static final Field<Duration> DRAIN = field("drain", ValueTypes.duration("0s", "24h"));
     static final Field<Boolean> GRACEFUL = field("graceful", ValueTypes.onOff());
-    static final Field<Boolean> EJECT = field("eject", ValueTypes.onOff());
     static final Field<Mode> PROTOCOL = field("protocol", ValueTypes.oneOf(Mode.values()));
     static final Field<Balance> BALANCE = field("balance", ValueTypes.oneOf(Balance.values()));
     static final Field<String> HOST =

@@ -119,6 +119,10 @@ public final class SettingsTable {
       setting("files.render --file", new ListType<>(new FilesType()), "")
           .help("file to generate, such as haproxy, nginx or template; may be repeated");
 
+  public static final Setting<Boolean> FILES_EJECT =
+      setting("files.eject", onOff(), "on")
+          .help("eject an instance that fails its requests from HAProxy");
+
   public static final Setting<Integer> HOSTS_SLOTS =
       setting("hosts.slots", integer(1, 256), "4")
           .help("number of host names per service in fakedhosts.txt");

@@ -68,6 +68,7 @@ _serf_handler() {
 |agent|event|members|render|why|doctor|;--prefer-zone-minimum=;
 |agent|event|members|render|why|doctor|;--default-files=;on off
 |agent|event|members|render|why|doctor|;--file=;
+|agent|event|members|render|why|doctor|;--files-eject=;on off
 |agent|event|members|render|why|doctor|;--hosts-slots=;
 |agent|event|members|render|why|doctor|;--guard=;on off
 |agent|event|members|render|why|doctor|;--guard-window=;

@@ -61,6 +61,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "ren
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l prefer-zone-minimum -x -d 'healthy instances that the own zone needs to be preferred (default 1)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l default-files -x -a 'on off' -d 'generate services.json, services.yml and fakedhosts.txt (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l file -x -d 'file to generate, such as haproxy, nginx or template; may be repeated'
+complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l files-eject -x -a 'on off' -d 'eject an instance that fails its requests from HAProxy (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l hosts-slots -x -d 'number of host names per service in fakedhosts.txt (default 4)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l guard -x -a 'on off' -d 'retain the last known instances when many nodes fail at once (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l guard-window -x -d 'maximum time between node failures that belong to one mass loss (default 30s)'

@@ -101,6 +101,8 @@ _serf-handler() {
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--file=[file to generate, such as haproxy, nginx or template; may be repeated]:FORMAT\[=PATH\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
+    flags+=('*--files-eject=[eject an instance that fails its requests from HAProxy (default on)]:on|off:(on off)')
+  [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--hosts-slots=[number of host names per service in fakedhosts.txt (default 4)]:N:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--guard=[retain the last known instances when many nodes fail at once (default on)]:on|off:(on off)')

@@ -175,6 +175,8 @@ class SurfaceIT {
     }
     assertThat(agent.terminate()).isZero();
     today.removeIf(line -> OF_TAGS.matcher(line).matches());
+    // This column exists only while a node has something to explain, such as a running command.
+    today.removeIf(line -> line.matches("json config status.*: reason"));
     // These exist only while there is a problem; ProblemListTest has their labels.
     today.removeIf(line -> line.matches("metric serf_handler_problem(_info)?\\{.*"));
     SurfaceList.assertKept(Set.of("json", "metric", "script"), today);

@@ -207,8 +207,7 @@ final class RequestGate {
     if (state == State.OUTLIER || (state == State.SUSPECT && !mayWait)) {
       return new Verdict(
           prefix
-              + "%s to %s fail since the update, far more than before and than at the other instances"
-                  .formatted(report.worst().rate(), report.service()),
+              + "%s to %s fail since the update".formatted(report.worst().rate(), report.service()),
           node);
     } else if (hasRisen(report, STRONG, CERTAIN)) {
       return new Verdict(
@@ -227,7 +226,7 @@ final class RequestGate {
         report.warm().total() < MIN_REQUESTS && report.seen().evidenceAbove(report.past()) >= WEAK;
     return mayWait && (state != State.NORMAL || failedInWarmUp || hasRisen(report, 0, WEAK))
         ? Verdict.waiting(
-            prefix + "requests to " + report.service() + " fail, and needs more to decide")
+            prefix + "requests to " + report.service() + " fail, and needs more requests to decide")
         : Verdict.PASS;
   }
 

@@ -9,6 +9,7 @@ import io.github.serfhandler.json.JsonValue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -70,6 +71,15 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
 
   public RequestQuery {
     nodes = Collections.unmodifiableMap(new LinkedHashMap<>(nodes));
+  }
+
+  /** Returns when the first node of the current batch applied the version. */
+  long batchStart(long now) {
+    return nodes.values().stream()
+        .filter(node -> node.phase == Phase.CURRENT)
+        .max(Comparator.comparingLong(UpdatedNode::stagedMillis))
+        .map(node -> node.stagedAt(now))
+        .orElse(now);
   }
 
   /** Encodes as many nodes as fit. */

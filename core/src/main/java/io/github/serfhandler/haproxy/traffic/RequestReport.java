@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -28,7 +29,7 @@ import java.util.stream.Stream;
  * @param seen the requests to the batch since it applied the version
  * @param warm the requests to the batch since its warm-up ended, except at earlier outliers
  * @param past the requests to the batch in the minutes before it applied the version
- * @param others the requests to all other instances in the same period as {@code warm}
+ * @param others the requests to the other instances in the same period as {@code warm}
  */
 public record RequestReport(
     String service,
@@ -72,8 +73,17 @@ public record RequestReport(
     }
   }
 
+  /**
+   * Sums up the histories of the instances.
+   *
+   * @param failures selects the requests that count as failed
+   */
   static RequestReport of(
-      String service, Collection<InstanceTraffic> instances, RequestQuery query, long now) {
+      String service,
+      Collection<InstanceTraffic> instances,
+      Function<RequestCounts, FailureRate> failures,
+      RequestQuery query,
+      long now) {
     Finding worst = Finding.NONE;
     FailureRate seen = FailureRate.NONE;
     FailureRate warm = FailureRate.NONE;
@@ -84,30 +94,47 @@ public record RequestReport(
       UpdatedNode node = query.nodes().get(one.instance.node());
       Finding found = node == null ? Finding.NONE : finding(one, node, now);
       if (node == null || node.phase() != Phase.CURRENT) {
-        peers.add(one);
+        if (node == null || isVerified(one, node, query, now)) {
+          peers.add(one);
+        }
         worst = found.state == State.OUTLIER ? worst.worse(found) : worst;
         continue;
       }
       worst = worst.worse(found);
-      seen = seen.plus(one.history.between(node.stagedAt(now), now).completed());
+      seen = seen.plus(failures.apply(one.history.between(node.stagedAt(now), now)));
       if (!wasOutlier(one, node, now)) {
-        warm = warm.plus(one.history.between(node.warmAt(now), now).completed());
-        past = past.plus(past(one, node, now));
+        warm = warm.plus(failures.apply(one.history.between(node.warmAt(now), now)));
+        past = past.plus(past(one, node, failures, now));
         period = Math.max(period, now - node.warmAt(now));
       }
     }
     FailureRate others = FailureRate.NONE;
     for (InstanceTraffic one : peers) {
-      others = others.plus(one.history.between(now - period, now).completed());
+      others = others.plus(failures.apply(one.history.between(now - period, now)));
     }
     return new RequestReport(service, worst, seen, warm, past, others);
   }
 
+  /**
+   * Returns whether an instance of an earlier batch had requests before the current batch began. If
+   * it had none, for example because it is in another zone, the update may be the cause of its
+   * errors, and they do not show a shared outage.
+   */
+  private static boolean isVerified(
+      InstanceTraffic one, UpdatedNode node, RequestQuery query, long now) {
+    return one.history.between(node.warmAt(now), query.batchStart(now)).withUnanswered().total()
+        > 0;
+  }
+
   /** Prefers a shorter period if errors began in it, because the average would hide them. */
-  private static FailureRate past(InstanceTraffic one, UpdatedNode node, long now) {
+  private static FailureRate past(
+      InstanceTraffic one,
+      UpdatedNode node,
+      Function<RequestCounts, FailureRate> failures,
+      long now) {
     long end = node.stagedAt(now);
     return PAST_SECONDS.stream()
-        .map(seconds -> one.history.between(end - seconds * SECOND, end).completed())
+        .map(seconds -> failures.apply(one.history.between(end - seconds * SECOND, end)))
         .reduce(
             (longer, recent) -> recent.failed() > 1 && recent.isFarAbove(longer) ? recent : longer)
         .orElseThrow();
@@ -128,7 +155,7 @@ public record RequestReport(
       RequestCounts warm = one.history.between(node.warmAt(now), now);
       return one.isHanging && warm.succeeded() == 0 ? State.UNDECIDED : State.NORMAL;
     }
-    FailureRate past = past(one, node, now);
+    FailureRate past = past(one, node, RequestCounts::completed, now);
     boolean isNew =
         !wasOutlier(one, node, now)
             && evidence.own().isFarAbove(past)

@@ -33,12 +33,14 @@ import java.util.stream.IntStream;
  * peers leave rotation, outliers return as far as this limit requires.
  *
  * <p>The service as a whole is failing once more than half of its recent requests have failed, and
- * until that share falls below a third.
+ * until that share falls below a third. Unanswered requests count as failed if no request has
+ * succeeded for ten seconds.
  */
 public final class ServiceTraffic {
   private static final int MIN_FAILING_WINDOW = 6;
   private static final int MIN_FAILING_REQUESTS = 20;
   private static final int MIN_FAILURES = 10;
+  private static final int MIN_SILENCE_SECONDS = 10;
 
   /** How long the history of an instance is kept while it is out of rotation. */
   private static final long ABSENT_NANOS = 300 * SECOND;
@@ -88,6 +90,16 @@ public final class ServiceTraffic {
         .stream()
         .map(one -> one.instance)
         .toList();
+  }
+
+  /** Returns all outliers to rotation until the next call of {@link #record}. */
+  public synchronized void suspendEjections() {
+    mayEject = false;
+    chooseEjected();
+  }
+
+  public boolean isSticky() {
+    return isSticky;
   }
 
   /** Records that no instances but the given ones are usable. */
@@ -159,22 +171,42 @@ public final class ServiceTraffic {
         OutlierDetector.WINDOWS.stream()
             .filter(seconds -> seconds >= MIN_FAILING_WINDOW)
             .filter(
-                seconds -> all.last().apply(seconds).forClients().total() >= MIN_FAILING_REQUESTS)
+                seconds ->
+                    all.last().apply(seconds).withUnanswered().total() >= MIN_FAILING_REQUESTS)
             .findFirst()
             .orElse(LONGEST_WINDOW);
-    FailureRate rate = all.last().apply(window).forClients();
+    Function<RequestCounts, FailureRate> failures =
+        hasStoppedResponding(all, Math.max(window, MIN_SILENCE_SECONDS), now)
+            ? RequestCounts::withUnanswered
+            : RequestCounts::forClients;
+    FailureRate rate = failures.apply(all.last().apply(window));
     boolean isFailing =
         failing.isEmpty()
             ? rate.failed() >= MIN_FAILURES
                 && IntStream.range(0, 3)
-                    .allMatch(i -> all.third(window, i).forClients().share() > 0.5)
+                    .allMatch(i -> failures.apply(all.third(window, i)).share() > 0.5)
             : 3 * rate.failed() > rate.total();
     failing = isFailing ? rate : FailureRate.NONE;
     for (InstanceTraffic one : used) {
-      if (isFailing && one.last(window, now).forClients().share() > 0.5) {
+      if (isFailing && failures.apply(one.last(window, now)).share() > 0.5) {
         one.failingUntil = now + LONGEST_WINDOW * SECOND;
       }
     }
+  }
+
+  /**
+   * There are no peers to compare with, so only prompt responses in the past rule out long polls.
+   */
+  private boolean hasStoppedResponding(Observation all, int seconds, long now) {
+    if (all.last().apply(seconds).succeeded() > 0) {
+      return false;
+    }
+    long end = now - seconds * SECOND;
+    RequestCounts earlier =
+        instances.values().stream()
+            .map(one -> one.history.between(end - ABSENT_NANOS, end))
+            .reduce(RequestCounts.NONE, RequestCounts::plus);
+    return !failing.isEmpty() || earlier.succeeded() >= MIN_FAILURES + 4 * earlier.unanswered();
   }
 
   /** Returns the instances that must get no requests now. */
@@ -226,7 +258,13 @@ public final class ServiceTraffic {
         one.retrySoon();
       }
     }
-    return RequestReport.of(service, instances.values(), query, now);
+    // Unless the service is failing, unanswered requests may be long polls.
+    return RequestReport.of(
+        service,
+        instances.values(),
+        failing.isEmpty() ? RequestCounts::completed : RequestCounts::withUnanswered,
+        query,
+        now);
   }
 
   /** Returns one problem for all outliers, and one if the service as a whole is failing. */

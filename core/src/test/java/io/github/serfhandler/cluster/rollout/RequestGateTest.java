@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,9 +101,10 @@ class RequestGateTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 300})
-  void rollsBackAValueWithWhichRequestsHang(int rate) throws Exception {
-    start(3, rate);
+  @CsvSource({"3, 3", "3, 300", "1, 3"})
+  void rollsBackAValueWithWhichRequestsHang(int instances, int rate) throws Exception {
+    start(instances, rate);
+    balancer.delaySeconds = 50;
     balancer.delays = instance -> isUpdated(instance) ? 1 : 0;
     assertRolledBackAtTheCanary(update());
   }
@@ -172,6 +174,34 @@ class RequestGateTest {
     start(3, rate);
     balancer.errors = instance -> cluster.tried.isEmpty() ? 0 : errors;
     assertThat(update().rollout().failure()).isEmpty();
+  }
+
+  @Test
+  void acceptsAHangThatAllInstancesShare() throws Exception {
+    start(3, 30);
+    balancer.delaySeconds = 500;
+    balancer.delays = instance -> cluster.tried.isEmpty() ? 0 : 1;
+    assertThat(update().rollout().failure()).isEmpty();
+  }
+
+  /** Only one instance gets requests, until its errors cause a failover to the other zone. */
+  @ParameterizedTest
+  @CsvSource({"0, false", "1, false", "2, false", "0, true", "1, true", "2, true"})
+  void rollsBackAlthoughEarlierBatchesWithoutRequestsShareTheErrors(int local, boolean hangs)
+      throws Exception {
+    start(3, 10);
+    IntStream.range(0, 3).filter(i -> i != local).forEach(balancer.outOfRotation::add);
+    balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
+    balancer.delays = instance -> hangs && isUpdated(instance) ? 1 : 0;
+    balancer.delaySeconds = 500;
+    host.balancer =
+        query -> {
+          if (!balancer.traffic.impaired(cluster.now).isEmpty()) {
+            balancer.outOfRotation.clear();
+          }
+          return Optional.of(balancer.traffic.report(query, cluster.now));
+        };
+    assertThat(update().rollout().failure().orElse("published")).contains("HAProxy on node0 saw");
   }
 
   @Test

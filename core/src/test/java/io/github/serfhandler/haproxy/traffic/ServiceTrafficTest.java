@@ -115,6 +115,24 @@ class ServiceTrafficTest {
     assertThat(balancer.traffic.impaired(balancer.now)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 3", "3, 3", "3, 300"})
+  void reportsAServiceThatStopsResponding(int instances, int rate) {
+    SimulatedBalancer balancer = steady(instances, rate);
+    balancer.delaySeconds = 500;
+    balancer.delays = instance -> 1;
+    balancer.run(11);
+    for (int i = 0; i < 200; i++) {
+      assertThat(balancer.problems()).containsExactly(ProblemCode.REQUESTS_FAILING);
+      balancer.run(1);
+    }
+    assertThat(balancer.traffic.impaired(balancer.now)).hasSize(instances);
+    balancer.delays = instance -> 0;
+    balancer.run(2);
+    assertThat(balancer.problems()).isEmpty();
+    assertThat(balancer.everEjected).isEmpty();
+  }
+
   @Test
   void endsItsVerdictsWhenTheRequestsStop() {
     SimulatedBalancer balancer = steady(5, 30);
@@ -132,10 +150,13 @@ class ServiceTrafficTest {
     SimulatedBalancer balancer = new SimulatedBalancer(3, rate);
     balancer.delays = instance -> share;
     balancer.outOfRotation.add(2);
-    balancer.run(120);
-    balancer.outOfRotation.clear();
-    balancer.run(7200);
-    assertThat(balancer.everEjected).isEmpty();
+    for (int second = 0; second < 7200; second++) {
+      if (second == 120) {
+        balancer.outOfRotation.clear();
+      }
+      balancer.run(1);
+      assertThat(balancer.problems()).isEmpty();
+    }
   }
 
   @Test

@@ -29,9 +29,10 @@ public final class SimulatedBalancer {
   /** The probability of an error, by the number of the instance. */
   public IntToDoubleFunction errors = instance -> 0;
 
-  /** The probability that a response takes 30 s, by the number of the instance. */
+  /** The probability that a response is delayed, by the number of the instance. */
   public IntToDoubleFunction delays = instance -> 0;
 
+  public int delaySeconds = 30;
   public boolean isEjecting = true;
   public double rate;
   public long now;
@@ -40,7 +41,7 @@ public final class SimulatedBalancer {
   public final Set<String> everEjected = new TreeSet<>();
 
   final Set<String> suspects = new TreeSet<>();
-  final Set<Integer> outOfRotation = new HashSet<>();
+  public final Set<Integer> outOfRotation = new HashSet<>();
   long sent;
   long failed;
 
@@ -99,7 +100,7 @@ public final class SimulatedBalancer {
   private Sample serve(int instance, int requests) {
     Deque<Long> open = delayed.get(instance);
     int slow = binomial(requests, delays.applyAsDouble(instance));
-    open.addAll(Collections.nCopies(slow, now + 30 * SECOND));
+    open.addAll(Collections.nCopies(slow, now + delaySeconds * SECOND));
     int ended = requests - slow;
     for (; !open.isEmpty() && open.element() <= now; ended++) {
       open.remove();

@@ -70,14 +70,6 @@ public final class WhyCommand {
   private static final int MAX_CONNECTIONS = 20;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The problems of instances that are in rotation, which no step of a trace would show. */
-  private static final Set<ProblemCode> PROBLEMS_IN_ROTATION =
-      Set.of(
-          ProblemCode.INSTANCE_OUTLIER,
-          ProblemCode.REQUESTS_FAILING,
-          ProblemCode.CHECK_UNSTABLE,
-          ProblemCode.MULTIPLE_ACTIVE);
-
   private final Invocation invocation;
   private final Settings settings;
   private final SerfReader client;
@@ -353,13 +345,13 @@ public final class WhyCommand {
   private List<Problem> problemsInRotation(String service) throws InterruptedException {
     return allProblems().stream()
         .filter(one -> one.about().equals(service))
-        .filter(one -> PROBLEMS_IN_ROTATION.contains(one.code()))
+        .filter(one -> one.code().isIndependentOfRotation())
         .toList();
   }
 
   /**
    * Prints the other consumers that cannot reach a service, or its instances on one node, and the
-   * {@link #PROBLEMS_IN_ROTATION} of the service.
+   * problems of the service that no trace of an instance shows.
    */
   private void printProblems(String service, Optional<String> node) throws InterruptedException {
     String name = ServiceTags.withoutPort(service);

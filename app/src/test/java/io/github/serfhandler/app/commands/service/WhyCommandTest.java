@@ -183,7 +183,9 @@ class WhyCommandTest {
       try (HttpServer earlier = server(socket)) {
         earlier.openSocket();
         assertThat(out(why, 1)).as("an earlier version has no such route").contains("old news");
-        assertThat(earlier.requests()).as("one for the files, one for the problems").isEqualTo(2);
+        assertThat(earlier.requests())
+            .as("for the files, this node's problems and the cluster report")
+            .isEqualTo(3);
       }
       try (HttpServer server = server(socket)) {
         CommandRoutes.add(server, services, name -> status.formatted(file, "no space left"));
