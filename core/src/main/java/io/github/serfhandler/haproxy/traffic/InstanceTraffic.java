@@ -27,6 +27,8 @@ final class InstanceTraffic {
   /** Slightly less than the usual interval of samples. */
   private static final long SILENCE_NANOS = SECOND * 9 / 10;
 
+  private record Period(long begin, long end) {}
+
   final RequestHistory history = new RequestHistory();
   Instance instance;
 
@@ -44,7 +46,7 @@ final class InstanceTraffic {
   /** Why the instance is an outlier; null if it is none. */
   @Nullable Evidence evidence;
 
-  long firstVerdictAt;
+  private long firstVerdictAt;
   long lastVerdictAt;
 
   /** When the instance was last usable. */
@@ -52,6 +54,9 @@ final class InstanceTraffic {
 
   /** Earlier requests are not judged, because the instance may have been repaired since. */
   private long admittedAt;
+
+  /** The last period as an outlier that ended because the instance left rotation. */
+  private @Nullable Period interrupted;
 
   private long usableAt;
   private long retryAt;
@@ -88,6 +93,9 @@ final class InstanceTraffic {
 
   /** Records that a check, a drain or an operator has taken the instance out of rotation. */
   void leave() {
+    if (isOutlier()) {
+      interrupted = new Period(firstVerdictAt, seenAt + SECOND);
+    }
     isUsable = false;
     isHanging = false;
     clear();
@@ -96,6 +104,7 @@ final class InstanceTraffic {
   /** Forgets the requests and verdicts since a change that has been rolled back. */
   void forgetSince(long time) {
     history.discardAfter(time);
+    interrupted = null;
     if (isOutlier() && firstVerdictAt - time >= 0) {
       clear();
       verdicts = 0;
@@ -129,6 +138,12 @@ final class InstanceTraffic {
 
   boolean isOutlier() {
     return evidence != null;
+  }
+
+  /** Returns whether the instance was an outlier at that time, even if it has restarted since. */
+  boolean wasOutlierAt(long time) {
+    return (isOutlier() && firstVerdictAt - time < 0)
+        || (interrupted != null && interrupted.begin - time < 0 && interrupted.end - time >= 0);
   }
 
   /** Returns whether the instance is an outlier that should get no requests now. */

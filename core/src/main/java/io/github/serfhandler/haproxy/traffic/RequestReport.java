@@ -141,7 +141,7 @@ public record RequestReport(
   }
 
   private static boolean wasOutlier(InstanceTraffic one, UpdatedNode node, long now) {
-    return one.isOutlier() && one.firstVerdictAt - node.stagedAt(now) < 0;
+    return one.wasOutlierAt(node.stagedAt(now));
   }
 
   private static Finding finding(InstanceTraffic one, UpdatedNode node, long now) {

@@ -202,11 +202,18 @@ public final class ServiceTraffic {
       return false;
     }
     long end = now - seconds * SECOND;
+    // The short period excludes an earlier hang, and the long one covers a slow restart.
+    return !failing.isEmpty()
+        || wasPrompt(end - MIN_SILENCE_SECONDS * SECOND, end)
+        || wasPrompt(end - ABSENT_NANOS, end);
+  }
+
+  private boolean wasPrompt(long begin, long end) {
     RequestCounts earlier =
         instances.values().stream()
-            .map(one -> one.history.between(end - ABSENT_NANOS, end))
+            .map(one -> one.history.between(begin, end))
             .reduce(RequestCounts.NONE, RequestCounts::plus);
-    return !failing.isEmpty() || earlier.succeeded() >= MIN_FAILURES + 4 * earlier.unanswered();
+    return earlier.succeeded() >= MIN_FAILURES + 4 * earlier.unanswered();
   }
 
   /** Returns the instances that must get no requests now. */

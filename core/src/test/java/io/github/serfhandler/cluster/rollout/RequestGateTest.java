@@ -204,6 +204,24 @@ class RequestGateTest {
     assertThat(update().rollout().failure().orElse("published")).contains("HAProxy on node0 saw");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void acceptsAnEarlierOutlierThatTheUpdateRestarts(int broken) throws Exception {
+    start(3, 30);
+    balancer.errors = instance -> instance == broken ? 1 : 0;
+    pass(Duration.ofSeconds(35));
+    host.balancer =
+        query -> {
+          if (isUpdated(broken) && secondsUpdated(broken) == 0) {
+            balancer.outOfRotation.add(broken);
+          } else {
+            balancer.outOfRotation.clear();
+          }
+          return Optional.of(balancer.traffic.report(query, cluster.now));
+        };
+    assertThat(update().rollout().failure()).isEmpty();
+  }
+
   @Test
   void countsTheRequestsOfEachBatch() throws Exception {
     start(3, 30);

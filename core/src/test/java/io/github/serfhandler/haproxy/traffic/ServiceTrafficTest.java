@@ -130,6 +130,12 @@ class ServiceTrafficTest {
     balancer.delays = instance -> 0;
     balancer.run(2);
     assertThat(balancer.problems()).isEmpty();
+    balancer.run(30);
+    balancer.delays = instance -> 1;
+    balancer.run(11);
+    assertThat(balancer.problems())
+        .as("a second hang")
+        .containsExactly(ProblemCode.REQUESTS_FAILING);
     assertThat(balancer.everEjected).isEmpty();
   }
 
