@@ -67,7 +67,7 @@ class RollingPublicationIT {
     assertThat(program.status()).as(program.toString()).isZero();
     assertThat(program.out())
         .isEqualTo(
-            "{\"key\":\"db\",\"nodes\":3,\"product\":\"shop\",\"state\":\"published\",\"version\":13}\n");
+            "{\"failedRequests\":0,\"key\":\"db\",\"nodes\":3,\"product\":\"shop\",\"requests\":0,\"state\":\"published\",\"version\":13}\n");
     assertThat(FakeProductNodes.message(cluster.event()).update().version().number()).isEqualTo(13);
   }
 
