@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 
 /**
  * Watches the requests of all HAProxy processes that this node updates through their sockets.
- * Thread-safe. Each has a task on the shared threads, which never waits for a disk.
+ * Thread-safe. Each generated file has a task on the shared threads, which never waits for a disk.
  */
 public final class RequestMonitor {
   private static final Duration RETRY = Duration.ofSeconds(1);

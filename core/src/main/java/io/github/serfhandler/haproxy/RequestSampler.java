@@ -48,8 +48,7 @@ final class RequestSampler {
   private static final class Watched {
     final ServiceTraffic traffic;
 
-    /** The instances that would get requests without any ejection, by endpoint. */
-    volatile Map<String, Instance> wanted = Map.of();
+    volatile List<Backend.Server> desired = List.of();
 
     // Confined to the thread that polls.
     @Nullable ServerStatistics backend;
@@ -57,6 +56,13 @@ final class RequestSampler {
 
     Watched(ServiceTraffic traffic) {
       this.traffic = traffic;
+    }
+
+    /** Returns the instances that would get requests without any ejection, by endpoint. */
+    Map<String, Instance> wanted() {
+      return desired.stream()
+          .filter(one -> one.weight() > 0)
+          .collect(Collectors.toMap(Backend.Server::endpoint, Backend.Server::instance));
     }
   }
 
@@ -87,11 +93,11 @@ final class RequestSampler {
       if (watched == null || watched.traffic.isSticky() != isSticky) {
         watched = new Watched(new ServiceTraffic(backend.service().toString(), isSticky));
       }
-      watched.wanted =
-          backend.servers().stream()
-              .filter(server -> server.weight() > 0)
-              .collect(Collectors.toMap(Backend.Server::endpoint, Backend.Server::instance));
-      watched.traffic.retain(new HashSet<>(watched.wanted.values()));
+      watched.desired = backend.servers();
+      // This runs on the path of a failover. Without a verdict, the next poll is early enough.
+      if (watched.traffic.hasVerdict()) {
+        watched.traffic.retain(new HashSet<>(watched.wanted().values()));
+      }
       next.put(backend.name(), watched);
       result.add(backend.withoutWeight(watched.traffic.ejected()));
     }
@@ -118,9 +124,11 @@ final class RequestSampler {
     for (Map.Entry<String, Watched> entry : active.entrySet()) {
       Watched watched = entry.getValue();
       List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
+      Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
-      suspects.addAll(watched.traffic.record(samples(watched, rows), isEjecting, now));
-      needsUpdate |= !watched.traffic.ejected().equals(before) || hasWrongWeight(watched, rows);
+      suspects.addAll(watched.traffic.record(samples(watched, wanted, rows), isEjecting, now));
+      Set<Instance> ejected = watched.traffic.ejected();
+      needsUpdate |= !ejected.equals(before) || hasWrongWeight(ejected, wanted, rows);
       again = watched.traffic.isTrialStarting(now) ? TRIAL_INTERVAL : again;
       lines += rows.size();
     }
@@ -143,8 +151,10 @@ final class RequestSampler {
     backends.forEach(
         (name, watched) -> {
           ServerStatistics total = byName.get(name);
-          if (watched.traffic.hasVerdict()
-              || (total != null && (total.open() > 0 || !total.equals(watched.backend)))) {
+          boolean isInUse =
+              total != null
+                  && (total.open() > 0 || (total.attempts() > 0 && !total.equals(watched.backend)));
+          if (isInUse || watched.traffic.hasVerdict()) {
             active.put(name, watched);
           }
           watched.backend = total;
@@ -166,11 +176,12 @@ final class RequestSampler {
     return rows.stream().collect(Collectors.groupingBy(ServerStatistics::backend));
   }
 
-  private static Map<Instance, Sample> samples(Watched watched, List<ServerStatistics> rows) {
+  private static Map<Instance, Sample> samples(
+      Watched watched, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     Map<Instance, Sample> samples = new LinkedHashMap<>();
     Map<String, ServerStatistics> next = new HashMap<>();
     for (ServerStatistics row : rows) {
-      Instance instance = watched.wanted.get(row.endpoint());
+      Instance instance = wanted.get(row.endpoint());
       if (instance != null && row.isUp()) {
         samples.put(instance, row.since(watched.servers.get(row.name())));
         next.put(row.name(), row);
@@ -181,10 +192,10 @@ final class RequestSampler {
   }
 
   /** A reload restores the weights in the file, and an update may have failed. */
-  private static boolean hasWrongWeight(Watched watched, List<ServerStatistics> rows) {
-    Set<Instance> ejected = watched.traffic.ejected();
+  private static boolean hasWrongWeight(
+      Set<Instance> ejected, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     for (ServerStatistics row : rows) {
-      Instance instance = watched.wanted.get(row.endpoint());
+      Instance instance = wanted.get(row.endpoint());
       if (instance != null && row.isUp() && ejected.contains(instance) != (row.weight() == 0)) {
         return true;
       }

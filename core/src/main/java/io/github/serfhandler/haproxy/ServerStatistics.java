@@ -112,7 +112,7 @@ record ServerStatistics(
         || responses < last.responses
         || errors < last.errors
         || redispatched < last.redispatched) {
-      // Assuming that all open requests wait keeps peers with long polls comparable.
+      // Count the requests that are already waiting, so that long polls at all servers are known.
       return new Sample(
           RequestCounts.NONE,
           responses < 0 ? 0 : Math.max(0, Math.min(open, attempts - responses)),

@@ -2,6 +2,7 @@ package io.github.serfhandler.haproxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.problem.Problem;
@@ -40,6 +41,7 @@ class EjectionIT {
   private final TestWebServer faulty = servers.get(0);
   private final ExecutorService clients = Executors.newCachedThreadPool();
   private final Set<String> suspects = new HashSet<>();
+  private HaproxySettings.Mode mode = HaproxySettings.Mode.HTTP;
   private HaproxyUpdater updater;
   private HaproxyProcess haproxy;
   private RuntimeSocket socket;
@@ -53,7 +55,7 @@ class EjectionIT {
         HaproxySettings.builder()
             .socket(dir.resolve("s"))
             .head(head)
-            .mode(HaproxySettings.Mode.HTTP)
+            .mode(mode)
             .binds(List.of(Bind.parse("shop/web=127.0.0.1:" + port, Optional.empty())))
             .build()
             .at(dir.resolve("cfg"));
@@ -161,6 +163,23 @@ class EjectionIT {
     assertThat(suspects).containsExactly(faulty.host());
     assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
     assertThat(requestsToFaulty(2)).isZero();
+  }
+
+  @Test
+  void ejectsAServerThatRefusesConnectionsInTcpMode() throws Exception {
+    mode = HaproxySettings.Mode.TCP;
+    start("option redispatch 1", UnaryOperator.identity());
+    faulty.respondWith(500);
+    assertThat(requestsToFaulty(6))
+        .as("the status is not visible in TCP mode")
+        .isEqualTo(2 * PER_SECOND);
+    // Otherwise HAProxy's own check could notice the closed port first.
+    socket.run(List.of("disable health shop_web/%s:%d".formatted(faulty.host(), faulty.port())));
+    faulty.close();
+    assertThat(requestsToFaulty(3)).isZero();
+    assertThat(updater.traffic().get(0).ejected())
+        .map(Instance::node)
+        .containsExactly(faulty.host());
   }
 
   @Test

@@ -149,7 +149,12 @@ class SurfaceIT {
     assertThat(published.status()).isZero();
     for (String command : COMMANDS) {
       String options = " --format=json --config=" + folder.resolve("conf.yml");
-      Run run = Run.of((command.replace("FILE", folder + "/content.json") + options).split(" "));
+      String[] words = (command.replace("FILE", folder + "/content.json") + options).split(" ");
+      if (command.startsWith("config status")) {
+        Waiting.until(
+            "a settled node", () -> assertThat(Run.of(words).out()).doesNotContain("\"reason\""));
+      }
+      Run run = Run.of(words);
       addMembers("json " + command.replaceAll(" FILE| --.*", ""), run.out());
     }
     String unused = node.cli(List.of("query", "-timeout=200ms", "QUERY"));
@@ -175,8 +180,6 @@ class SurfaceIT {
     }
     assertThat(agent.terminate()).isZero();
     today.removeIf(line -> OF_TAGS.matcher(line).matches());
-    // This column exists only while a node has something to explain, such as a running command.
-    today.removeIf(line -> line.matches("json config status.*: reason"));
     // These exist only while there is a problem; ProblemListTest has their labels.
     today.removeIf(line -> line.matches("metric serf_handler_problem(_info)?\\{.*"));
     SurfaceList.assertKept(Set.of("json", "metric", "script"), today);

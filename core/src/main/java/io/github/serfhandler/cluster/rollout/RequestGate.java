@@ -32,8 +32,9 @@ import java.util.stream.Stream;
  * <p>Each round, the gate adds up the reports of the load balancers. Errors in the first five
  * seconds after a node has become healthy are ignored as its warm-up. After that, the update fails
  * if an updated instance has become an outlier, or if the batch fails clearly more requests than
- * both it did before and the other instances do now. For example, 5 of 5 is clearly more than 0 of
- * 60 and 0 of 10, but not than 0 of 60 and 10 of 10.
+ * both it did before and the other instances do now. For example, a canary without earlier errors
+ * fails five of five requests. The update fails if the other instances have served ten requests
+ * meanwhile, but continues if those requests have failed too.
  *
  * <p>If the evidence is weak, the batch waits up to 30 s for more. An instance that was ejected and
  * has served no requests since then does not pass.

@@ -32,7 +32,7 @@ final class InstanceTraffic {
   final RequestHistory history = new RequestHistory();
   Instance instance;
 
-  /** Whether the load balancer would use the instance if it were no outlier. */
+  /** Whether the load balancer would use the instance if it were not an outlier. */
   boolean isUsable;
 
   boolean isEjected;
@@ -43,7 +43,7 @@ final class InstanceTraffic {
   /** Until when the instance is remembered as a cause of its service's failure. */
   long failingUntil;
 
-  /** Why the instance is an outlier; null if it is none. */
+  /** Why the instance is an outlier; null if it is not one. */
   @Nullable Evidence evidence;
 
   private long firstVerdictAt;
