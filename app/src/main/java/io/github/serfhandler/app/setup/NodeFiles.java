@@ -72,6 +72,9 @@ public final class NodeFiles {
     if (!setup.zone().isEmpty()) {
       tags.put("zone", setup.zone());
     }
+    if (setup.isEphemeral()) {
+      tags.put("ephemeral", "true");
+    }
     json.put("keyring_file", KEYRING)
         .put("rpc_auth", rpcKey)
         // A restart of Serf must not take the node's instances out of rotation.

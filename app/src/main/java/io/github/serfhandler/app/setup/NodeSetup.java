@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param advertise the address for cluster traffic
  * @param name the node name; empty for the host name
  * @param zone the value of the Serf tag {@code zone}; empty for none
+ * @param isEphemeral whether the machine is replaced instead of repaired
  */
 public record NodeSetup(
     long clusterId,
@@ -28,7 +29,8 @@ public record NodeSetup(
     AddressChoice advertise,
     String name,
     List<String> products,
-    String zone) {
+    String zone,
+    boolean isEphemeral) {
   /** The name of the file. */
   public static final String FILE = "cluster.json";
 
@@ -46,7 +48,8 @@ public record NodeSetup(
               AddressChoice.parse(json),
               json.required("name").asText(),
               NameRules.parts(json.required("products").asText()),
-              json.member("zone").map(JsonValue::asText).orElse("")));
+              json.member("zone").map(JsonValue::asText).orElse(""),
+              json.member("ephemeral").map(JsonValue::asBoolean).orElse(false)));
     } catch (JsonException | IllegalArgumentException e) {
       throw new FailedException(
           "%s is damaged: %s; delete it, and run serf-handler join with a new token"
@@ -56,7 +59,7 @@ public record NodeSetup(
   }
 
   NodeSetup with(AddressChoice choice) {
-    return new NodeSetup(clusterId, isFounder, choice, name, products, zone);
+    return new NodeSetup(clusterId, isFounder, choice, name, products, zone, isEphemeral);
   }
 
   String json() {
@@ -69,6 +72,9 @@ public record NodeSetup(
     advertise.writeTo(json);
     if (!zone.isEmpty()) {
       json.put("zone", zone);
+    }
+    if (isEphemeral) {
+      json.put("ephemeral", true);
     }
     return json.build().indented() + "\n";
   }

@@ -34,6 +34,10 @@ _serf-handler() {
     choices+=('join:adds this machine to a cluster')
   [[ $command == ('join') ]] &&
     flags+=('*--token-file=[file containing the token]:FILE:_files')
+  [[ $command == ('join') ]] &&
+    flags+=('*--ephemeral[for a machine that is replaced instead of repaired]')
+  [[ $command == ('join') ]] &&
+    flags+=('*--no-ephemeral[make an ephemeral node permanent]')
   [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-addr=[RPC address of the local Serf agent (default 127.0.0.1\:7373) \[SERF_RPC_ADDR\]]:HOST\:PORT:()')
   [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&

@@ -85,7 +85,8 @@ class FrozenNodeFilesTest {
                     : new AddressChoice("eth0", /* isAutomatic= */ true, last("192.0.2.1", 1)),
                 "",
                 List.of("shop", "blog"),
-                isFifth ? "" : "berlin"));
+                isFifth ? "" : "berlin",
+                /* isEphemeral= */ false));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
         .contains(Path.of("/run/docker.sock"));
@@ -108,7 +109,8 @@ class FrozenNodeFilesTest {
                         "192.0.2.12", /* isAutomatic= */ false, last("192.0.2.12", 2)),
                 "second",
                 List.of("shop"),
-                isFifth ? "" : "paris"));
+                isFifth ? "" : "paris",
+                /* isEphemeral= */ false));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 

@@ -20,7 +20,8 @@ class NodeFilesTest {
           AddressChoice.only(AddressChoiceTest.machine("eth0=10.0.0.1")),
           "",
           List.of("shop"),
-          "fra");
+          "fra",
+          /* isEphemeral= */ true);
 
   @Test
   void savesTheChoicesForTheNextCommand(@TempDir Path folder) throws IOException {
@@ -46,9 +47,9 @@ class NodeFilesTest {
   }
 
   @Test
-  void configuresTheZoneAsASerfTag() {
-
+  void configuresTheZoneAndEphemeralAsSerfTags() {
     JsonValue config = JsonValue.parse(NodeFiles.serfConfig(SETUP, "key").content());
     assertThat(config.required("tags").required("zone").asText()).isEqualTo("fra");
+    assertThat(config.required("tags").required("ephemeral").asText()).isEqualTo("true");
   }
 }

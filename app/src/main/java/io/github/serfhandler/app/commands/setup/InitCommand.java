@@ -75,7 +75,14 @@ public final class InitCommand {
     long clusterId =
         node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
     NodeSetup setup =
-        new NodeSetup(clusterId, /* isFounder= */ true, advertise, name, products, zone);
+        new NodeSetup(
+            clusterId,
+            /* isFounder= */ true,
+            advertise,
+            name,
+            products,
+            zone,
+            options.isEphemeral());
     if (new NodeChange(machine, node, options, docker).apply(setup, keyring, Optional.empty())) {
       invocation.print("");
       invocation.print(

@@ -59,6 +59,8 @@ public final class JoinCommand {
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
             SetupOptions.ZONE,
+            SetupOptions.EPHEMERAL,
+            SetupOptions.NO_EPHEMERAL,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)
         .settings("rpc")
@@ -113,7 +115,8 @@ public final class JoinCommand {
             options.memberAddress(NetworkInterfaces.local(), node.settings()),
             node.nameToSave(options.name()),
             options.products().orElseThrow(),
-            options.zone());
+            options.zone(),
+            options.isEphemeral());
     NodeChange change = new NodeChange(machine, node, options, options.docker(node));
     if (change.apply(setup, InitCommand.keyring(node, machine), Optional.empty())) {
       change.printMembership(setup);
@@ -169,6 +172,8 @@ public final class JoinCommand {
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
             SetupOptions.ZONE,
+            SetupOptions.EPHEMERAL,
+            SetupOptions.NO_EPHEMERAL,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)) {
       if (invocation.given(option).isPresent()) {

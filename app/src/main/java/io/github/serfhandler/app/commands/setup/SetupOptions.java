@@ -51,6 +51,12 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
           null,
           "zone of this node, such as its site; an empty value removes it");
 
+  static final Setting<Boolean> EPHEMERAL =
+      Setting.ofSwitch("--ephemeral", "for a machine that is replaced instead of repaired");
+
+  static final Setting<Boolean> NO_EPHEMERAL =
+      Setting.ofSwitch("--no-ephemeral", "make an ephemeral node permanent");
+
   static final Setting<Boolean> DOCKER =
       Setting.ofSwitch("--docker", "discover containers; gives the service root-equivalent access");
 
@@ -97,10 +103,19 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     return given.or(() -> earlier.map(NodeSetup::zone)).orElse("");
   }
 
-  /** Returns the products and the zone for the summary, such as {@code shop (zone fra)}. */
+  boolean isEphemeral() {
+    if (invocation.value(EPHEMERAL) && invocation.value(NO_EPHEMERAL)) {
+      throw new UsageException("give either --ephemeral or --no-ephemeral, not both");
+    }
+    return invocation.value(EPHEMERAL)
+        || (!invocation.value(NO_EPHEMERAL) && earlier.filter(NodeSetup::isEphemeral).isPresent());
+  }
+
+  /** Returns the choices for the summary, such as {@code shop (zone fra) (ephemeral)}. */
   static String describe(NodeSetup setup) {
     return String.join(", ", setup.products())
-        + (setup.zone().isEmpty() ? "" : " (zone " + setup.zone() + ")");
+        + (setup.zone().isEmpty() ? "" : " (zone " + setup.zone() + ")")
+        + (setup.isEphemeral() ? " (ephemeral)" : "");
   }
 
   /** Returns the address; empty if none is given and the earlier choice no longer has one. */
@@ -129,7 +144,7 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
 
   /** Returns whether one of the options that change a member is given. */
   static boolean hasChange(Invocation invocation) {
-    return Stream.<Setting<?>>of(PRODUCT, ADVERTISE, NAME, ZONE, DOCKER)
+    return Stream.<Setting<?>>of(PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, DOCKER)
         .anyMatch(option -> invocation.given(option).isPresent());
   }
 

@@ -77,6 +77,7 @@ final class TokenJoin {
     }
     String name = node.nameToSave(options.name());
     String zone = options.zone();
+    boolean isEphemeral = options.isEphemeral();
     node.requireUsable();
     Optional<DockerSocket> docker = options.docker(node);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
@@ -108,7 +109,8 @@ final class TokenJoin {
           handover.get().serfPort());
     }
     boolean isFounder = node.setup().filter(NodeSetup::isFounder).isPresent();
-    NodeSetup setup = new NodeSetup(token.clusterId(), isFounder, advertise, name, products, zone);
+    NodeSetup setup =
+        new NodeSetup(token.clusterId(), isFounder, advertise, name, products, zone, isEphemeral);
     NodeChange change = new NodeChange(machine, node, options, docker);
     // With a token of its own, this machine has handed the keys to itself.
     Optional<Transaction.Work> connect =

@@ -198,6 +198,9 @@ class SetupRefusalsTest {
     run("init", "--product=shop", "--zone=a b").assertFailed(2, "--zone", "not a valid name");
     run("join", TOKEN, "--zone=a,b").assertFailed(2, "--zone", "not a valid name");
     run("join", "[::1]:1", "--zone=a").assertFailed(2, "--zone needs a token");
+    run("init", "--product=shop", "--ephemeral").assertFailed(2, "unknown option");
+    run("join", TOKEN, "--ephemeral", "--no-ephemeral").assertFailed(2, "not both");
+    run("join", "[::1]:1", "--ephemeral").assertFailed(2, "--ephemeral needs a token");
     run("join").assertFailed(2, "serf-handler invite");
     run("join", TOKEN, "--token-file=a").assertFailed(2, "not both");
     run("join", TOKEN, "--rpc-addr=127.0.0.1:1").assertFailed(2, "--rpc-addr needs an address");
