@@ -35,10 +35,12 @@ public final class RejectedJoins {
 
   /**
    * An incoming connection ({@code memberlist/net.go}), or an outgoing one ({@code memberlist.go}).
+   * The errors begin in lower case in Serf 0.11.
    */
   private static final Pattern LINE =
       Pattern.compile(
-          "failed to receive: " + ERROR + " from=(\\S+)|Failed to join (\\S+): " + ERROR);
+          "failed to receive: " + ERROR + " from=(\\S+)|Failed to join (\\S+): " + ERROR,
+          Pattern.CASE_INSENSITIVE);
 
   private final BooleanSupplier knowsNobody;
   private final LongSupplier nanoTime;

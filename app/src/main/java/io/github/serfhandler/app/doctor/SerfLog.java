@@ -4,6 +4,7 @@ import io.github.serfhandler.discovery.NameConflict;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -11,6 +12,8 @@ import java.util.regex.Pattern;
 /**
  * Explains from the output of a Serf agent why its last start failed. Serf has no other way to
  * report that, so this class matches the messages of {@code agent/command.go}. Stateless.
+ *
+ * <p>Many errors begin with a capital letter in Serf 0.9.4, but not in Serf 0.11.
  */
 final class SerfLog {
   static final String RESTART = ", then run: systemctl restart serf";
@@ -26,12 +29,12 @@ final class SerfLog {
       Pattern.compile("==> (Starting|Using|Warning|Deprecation)");
   private static final Pattern ERROR =
       Pattern.compile(
-          "==> (Error|Failed to (setup|start|get|find)|Invalid|Interface|Unknown|\\d+ error)");
+          "==> (Error|Failed to (setup|start|get|find)|[Ii]nvalid|Interface|Unknown|\\d+ error)");
   private static final Pattern ADDRESS = Pattern.compile("listen \\w+ (\\S+): bind: cannot assign");
   private static final Pattern PORT =
       Pattern.compile("listen (\\w+) (\\S+): bind: address already in use");
   private static final Pattern INTERFACE =
-      Pattern.compile("network interface|[Ii]nterface '|No private IP");
+      Pattern.compile("network interface|[Ii]nterface '|[Nn]o private IP");
 
   /** The keyring is the only file whose absence Serf reports without naming its purpose. */
   private static final Pattern KEYRING =
@@ -105,7 +108,7 @@ final class SerfLog {
           "its network interface is missing or has no usable address: " + error, chooseAddress);
     } else if (KEYRING.matcher(error).find()) {
       return keyring(error, isManaged);
-    } else if (error.contains("Failed to join")) {
+    } else if (error.toLowerCase(Locale.ROOT).contains("failed to join")) {
       return problem(
           "it cannot join the cluster: " + error,
           (error.contains("crypt")

@@ -12,12 +12,16 @@ class RejectedJoinsTest {
   private long now;
   private final RejectedJoins joins = new RejectedJoins(() -> knowsNobody, () -> now);
 
+  /** The lines of Serf 0.9.4, followed by those of Serf 0.11.0. */
   @ParameterizedTest
   @CsvSource({
     "failed to receive: %s from=203.0.113.7:4711, 203.0.113.7",
     "failed to receive: %s from=[2001:db8::7]:4711, 2001:db8::7",
     "* Failed to join 2001:db8::7: %s, 2001:db8::7",
-    "* Failed to join 203.0.113.7:7946: %s, 203.0.113.7"
+    "* Failed to join 203.0.113.7:7946: %s, 203.0.113.7",
+    "[ERR] memberlist: failed to receive: no installed keys could decrypt the message from=203.0.113.7:45142, 203.0.113.7",
+    "* failed to join 203.0.113.7:7946: no installed keys could decrypt the message, 203.0.113.7",
+    "* failed to join [2001:db8::7]:7946: no installed keys could decrypt the message, 2001:db8::7"
   })
   void namesTheOtherMachineUntilItsAttemptsEnd(String line, String address) {
     joins.logged(line.formatted(ERROR));

@@ -64,6 +64,10 @@ class SerfStartCheckTest {
           ==> Failed to setup the Serf agent: Failed to decode keyring file: EOF | damaged | invite | copy the file
           ==> Error decoding '/etc/serf/a.json': unexpected EOF | /etc/serf/a.json | join TOKEN | correct Serf
           [WARN] serf: minority in name conflict resolution, quitting [0 / 2] | same node name | join --name NAME | node_name
+          [WARN] serf: minority in name conflict resolution, quiting [0 / 1] | same node name | join --name NAME | node_name
+          ==> Failed to start the Serf agent: Error creating Serf: Failed to create memberlist: Failed to get final advertise address: No private IP address found, and explicit IP not provided | no usable address | --advertise | bind
+          ==> Failed to start the Serf agent: Error creating Serf: Failed to create memberlist: failed to get final advertise address: no private IP address found, and explicit IP not provided | no usable address | --advertise | bind
+          ==> Failed to start the Serf agent: Error creating Serf: Failed to create memberlist: could not set up network transport: failed to obtain an address: failed to start TCP listener on "0.0.0.0" port 7946: listen tcp 0.0.0.0:7946: bind: address already in use | 7946/tcp | ss -lntup | ss -lntup
           panic: something new | something new | journalctl | journalctl
           """)
   void namesTheCauseOfTheLastFailure(String line, String cause, String managed, String own) {
@@ -72,6 +76,26 @@ class SerfStartCheckTest {
 
     isManaged = false;
     assertThat(diagnose(log)).contains(cause, own).doesNotContain("serf-handler");
+  }
+
+  /** Each error as Serf 0.9.4 and Serf 0.11.0 print it. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Failed to join 127.0.0.2: No installed keys could decrypt the message | keys differ
+          failed to join 127.0.0.2:7946: no installed keys could decrypt the message | keys differ
+          Failed to join 127.0.0.2: Remote state is encrypted and encryption is not configured | keys differ
+          failed to join 127.0.0.2:7946: remote state is encrypted and encryption is not configured | keys differ
+          Failed to join 127.0.0.9: dial tcp 127.0.0.9:7946: connect: connection refused | retry_join
+          failed to join 127.0.0.9:7946: dial tcp 127.0.0.9:7946: connect: connection refused | retry_join
+          """)
+  void explainsAFailedJoin(String error, String remedy) {
+    assertThat(
+            diagnose(
+                "==> Joining cluster...(replay: false)", "==> 1 error occurred:", "\t* " + error))
+        .contains("cannot join the cluster", remedy);
   }
 
   @Test

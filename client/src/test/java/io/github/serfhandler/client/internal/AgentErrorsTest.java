@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AgentErrorsTest {
 
-  /** Error texts copied from the sources of Serf 0.9.4. */
+  /** Error texts copied from the sources of Serf 0.9.4 and 0.11.0. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -25,6 +25,7 @@ class AgentErrorsTest {
           EVENT       | user event exceeds configured limit of 512 bytes before encoding        | TOO_LARGE        | true
           EVENT       | user event exceeds sane limit of 9216 bytes before encoding             | TOO_LARGE        | true
           EVENT       | encoded user event exceeds configured limit of 512 bytes after encoding | TOO_LARGE        | true
+          EVENT       | encoded user event exceeds reasonable limit of 9216 bytes after encoding | TOO_LARGE       | true
           QUERY       | query exceeds limit of 1024 bytes                                       | TOO_LARGE        | true
           RESPOND     | failed to respond to key query: response exceeds limit of 1024 bytes    | TOO_LARGE        | true
           RESPOND     | No pending queries matching ID                                          | TOO_LATE         | true
