@@ -94,13 +94,20 @@ public record NetworkInterfaces(List<Address> addresses) {
     List<NetworkInterface> devices = NetworkInterface.networkInterfaces().toList();
     Set<InetAddress> unstable = unstableV6();
     for (NetworkInterface device : devices) {
+      // Java lists a label such as eth0-vip as a device without an index, and cannot query it.
+      boolean isLabel = device.getIndex() < 0;
       device.subInterfaces().flatMap(NetworkInterface::inetAddresses).forEach(unstable::add);
       List<InterfaceAddress> all = new ArrayList<>(device.getInterfaceAddresses());
       Collections.reverse(all); // Java lists the primary address last.
       for (InterfaceAddress one : all) {
         InetAddress ip =
             InetAddress.getByAddress(one.getAddress().getAddress()); // Without a scope.
-        if (!ip.isLoopbackAddress() && !ip.isLinkLocalAddress() && !device.isLoopback()) {
+        if (ip.isLoopbackAddress() || ip.isLinkLocalAddress()) {
+          continue;
+        }
+        if (isLabel) {
+          found.add(new Address(device.getName(), "", ip, /* prefix= */ 0, /* isStable= */ false));
+        } else if (!device.isLoopback()) {
           byte[] mac = Objects.requireNonNullElse(device.getHardwareAddress(), new byte[0]);
           found.add(
               new Address(
