@@ -80,6 +80,9 @@ public final class HistoryCommand {
   private int run() throws IOException, InterruptedException {
     ZonedDateTime now = ZonedDateTime.now(zone);
     Optional<String> from = invocation.given(SINCE);
+    Optional<String> to = invocation.given(UNTIL);
+    from.ifPresent(text -> TypedTime.requireQuoted("--since", text, invocation.arguments()));
+    to.ifPresent(text -> TypedTime.requireQuoted("--until", text, invocation.arguments()));
     long since =
         from.map(
                 text ->
@@ -91,9 +94,7 @@ public final class HistoryCommand {
             && (!from.get().matches(".*[dhmso]") || now.toEpochSecond() - since / 1000 < 86_400);
     OptionalLong begin = isNear ? OptionalLong.of(since) : OptionalLong.empty();
     long until =
-        invocation
-            .given(UNTIL)
-            .map(text -> TypedTime.parse("--until", text, now, begin, /* isEnd= */ true))
+        to.map(text -> TypedTime.parse("--until", text, now, begin, /* isEnd= */ true))
             .orElse(Long.MAX_VALUE);
     if (until < since) {
       throw new UsageException(

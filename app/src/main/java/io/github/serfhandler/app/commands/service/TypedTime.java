@@ -10,6 +10,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -23,7 +24,23 @@ final class TypedTime {
       Pattern.compile(
           "(\\d{4}-\\d\\d-\\d\\d|today|yesterday)?[T ]?(\\d?\\d:\\d\\d(?::[\\d.]+)?)? ?(Z|UTC|[+-][\\d:]+)?");
 
+  /** Matches a time followed by a word that belongs to it, such as {@code 2h ago}. */
+  private static final Pattern SPLIT =
+      Pattern.compile(
+          ".* \\d?\\d:\\d\\d\\S*|.*\\d[dhms] (ago|\\d+[hms])|.*:\\d\\d (UTC|Z|\\+[\\d:]+|(?i:[ap]m)|today|yesterday|\\d{4}-\\d\\d-\\d\\d)");
+
   private TypedTime() {}
+
+  /** Rejects a time without quotes, whose second word has become an argument of the command. */
+  static void requireQuoted(String option, String text, List<String> arguments) {
+    for (String argument : arguments) {
+      if (SPLIT.matcher(text + " " + argument).matches()) {
+        throw new UsageException(
+            "%s: %s looks like a part of the time %s; put quotes around a time with spaces, as in %s \"yesterday 22:00\""
+                .formatted(option, SafeText.quote(argument), SafeText.quote(text), option));
+      }
+    }
+  }
 
   /**
    * Returns a time in epoch milliseconds. A time of day means its last occurrence.
@@ -68,16 +85,18 @@ final class TypedTime {
         switch (day) {
           case "today" -> now.toLocalDate();
           case "yesterday" -> now.toLocalDate().minusDays(1);
-          case "" -> now.toLocalDate().minusDays(clock.isAfter(now.toLocalTime()) ? 1 : 0);
+          case "" ->
+              now.toLocalDate()
+                  .minusDays(now.with(clock).withEarlierOffsetAtOverlap().isAfter(now) ? 1 : 0);
           default -> LocalDate.parse(day);
         };
     if (day.isEmpty() && after.isPresent()) {
       ZonedDateTime begin = Instant.ofEpochMilli(after.getAsLong()).atZone(now.getZone());
+      ZonedDateTime sameDay = begin.with(clock).withLaterOffsetAtOverlap();
       date =
           begin
               .toLocalDate()
-              .plusDays(
-                  clock.isBefore(begin.toLocalTime().truncatedTo(ChronoUnit.MINUTES)) ? 1 : 0);
+              .plusDays(sameDay.isBefore(begin.truncatedTo(ChronoUnit.MINUTES)) ? 1 : 0);
     }
     ZonedDateTime begin = ZonedDateTime.of(date, clock, now.getZone());
     ChronoUnit unit =

@@ -2,9 +2,11 @@ package io.github.serfhandler.app.commands.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.commands.config.Run;
 import java.time.ZoneId;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HistoryCommandTest {
   @ParameterizedTest
@@ -14,5 +16,20 @@ class HistoryCommandTest {
   })
   void showsTheTimesWithinAReasonInTheLocalZone(String stored, String shown) {
     assertThat(HistoryCommand.inZone(stored, ZoneId.of("Asia/Kolkata"))).isEqualTo(shown);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--since yesterday 22:00",
+        "shop/web --until 2026-12-28 3:10:30",
+        "--since 22:00 yesterday",
+        "--since 22:00 UTC",
+        "--since 3:10 pm",
+        "--since 2h ago",
+        "--since 1d 12h"
+      })
+  void rejectsATimeWithSpacesButWithoutQuotes(String arguments) {
+    Run.of(("history " + arguments).split(" ", -1)).assertFailed(2, "put quotes around");
   }
 }
