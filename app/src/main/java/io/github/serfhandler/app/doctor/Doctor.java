@@ -100,6 +100,7 @@ public final class Doctor {
     awaitStart();
     run("api", () -> MachineChecks.api(settings, found));
     run("network", () -> MachineChecks.network(settings, found));
+    run(InboundPortCheck.SUBJECT, () -> InboundPortCheck.run(settings, report, found));
     run("api socket", () -> SocketChecks.run(settings, found));
     run("dns", () -> MachineChecks.dns(settings, found));
     run("boot", () -> MachineChecks.boot(Path.of("/"), found));

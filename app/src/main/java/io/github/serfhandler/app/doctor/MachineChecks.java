@@ -117,8 +117,8 @@ final class MachineChecks {
   }
 
   /**
-   * Lists the serf-handler ports that other machines can reach, with their protection, and warns
-   * about unprotected ones.
+   * Lists the serf-handler ports that are not bound to a loopback address, with their protection,
+   * and warns about unprotected ones. A firewall may block them; see {@link InboundPortCheck}.
    */
   static void network(Settings settings, Findings found) {
     List<String> open = new ArrayList<>();
@@ -138,19 +138,19 @@ final class MachineChecks {
         "network",
         open.isEmpty()
             ? "no port of serf-handler is open to other machines"
-            : "open to other machines: " + String.join(", ", open));
+            : "configured to listen on the network: " + String.join(", ", open));
     if (isExposed(settings, SettingsTable.API_LISTEN)
         && settings.get(SettingsTable.API_CERT_FILE).isEmpty()) {
       found.warn(
           "network",
-          "the HTTP API at %s is open to other machines without TLS, so its token and its responses cross the network unencrypted"
+          "the HTTP API at %s listens on the network without TLS, so its token and its responses cross the network unencrypted"
               .formatted(settings.text(SettingsTable.API_LISTEN)),
           "set api.cert_file and api.key_file, or set api.listen to a loopback address");
     }
     if (isExposed(settings, SettingsTable.DNS_LISTEN)) {
       found.warn(
           "network",
-          "the DNS server at %s is open to other machines, and reveals the addresses of services and nodes to any client"
+          "the DNS server at %s listens on the network, and reveals the addresses of services and nodes to any client"
               .formatted(settings.text(SettingsTable.DNS_LISTEN)),
           "set dns.listen to a loopback address and use dns.bridge for containers, or make sure that a firewall restricts the port");
     }

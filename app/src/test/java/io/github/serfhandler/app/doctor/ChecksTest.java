@@ -382,7 +382,7 @@ class ChecksTest {
 
   /** The sizes are those of a real agent; DoctorIT compares them with Serf. */
   @Test
-  void namesThePortsThatOtherMachinesReach() {
+  void namesThePortsThatListenOnTheNetwork() {
     Map<String, String> flags = new TreeMap<>(Map.of("--api-listen", "127.0.0.1:8500"));
     assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
         .containsExactly("ok network: no port of serf-handler is open to other machines");
@@ -397,8 +397,8 @@ class ChecksTest {
     assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
         .hasSize(2)
         .startsWith(
-            "ok network: open to other machines: 0.0.0.0:53 (DNS, no authentication), [::]:7947 (peer port, requires the secret)")
-        .anyMatch(line -> line.startsWith("warn network: the DNS server at 0.0.0.0:53 is open"));
+            "ok network: configured to listen on the network: 0.0.0.0:53 (DNS, no authentication), [::]:7947 (peer port, requires the secret)")
+        .anyMatch(line -> line.startsWith("warn network: the DNS server at 0.0.0.0:53 listens"));
   }
 
   @Test
@@ -411,7 +411,9 @@ class ChecksTest {
       flags.putAll(Map.of("--api-cert-file", "api.crt", "--api-key-file", "api.key"));
       assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
           .containsExactly(
-              "ok network: open to other machines: " + address + " (HTTP API, requires the token)");
+              "ok network: configured to listen on the network: "
+                  + address
+                  + " (HTTP API, requires the token)");
     }
   }
 
