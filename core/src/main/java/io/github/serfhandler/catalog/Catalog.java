@@ -390,12 +390,12 @@ public final class Catalog {
   }
 
   /** Returns the number of failed members, regardless of their services. */
-  int failed() {
+  public int failed() {
     return failed;
   }
 
   /** Returns the number of alive members, including this node. */
-  int alive() {
+  public int alive() {
     return alive;
   }
 

@@ -41,6 +41,9 @@ public record Node(
   /** The tag that names the node's site or availability zone. */
   public static final String ZONE_TAG = "zone";
 
+  /** The tag whose value {@code true} marks a machine that is replaced instead of repaired. */
+  public static final String EPHEMERAL_TAG = "ephemeral";
+
   /**
    * The suffix of the {@code svc} tag which marks that a service was removed from it on purpose.
    */
@@ -70,6 +73,15 @@ public record Node(
   /** Returns all Serf tags of the node. */
   public Map<String, String> tags() {
     return member.tags();
+  }
+
+  /** Returns whether a member is replaced instead of repaired, so that its failure is expected. */
+  public static boolean isEphemeral(Member member) {
+    return "true".equals(member.tags().get(EPHEMERAL_TAG));
+  }
+
+  public boolean isEphemeral() {
+    return isEphemeral(member);
   }
 
   /** Returns the node's zone, which may contain any characters; empty if it has none. */

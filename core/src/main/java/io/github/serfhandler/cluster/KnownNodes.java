@@ -9,9 +9,9 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -104,6 +104,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    *     there is no evidence for that
    * @param port whether Serf is running on the node; only known for nodes that failed, left or are
    *     missing
+   * @param isEphemeral whether the node is replaced instead of repaired
    */
   public record Known(
       String address,
@@ -114,8 +115,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       boolean hasHandler,
       Release release,
       long silentUntil,
-      Port port) {
-
+      Port port,
+      boolean isEphemeral) {
     private static Known of(Node node, long now) {
       long failedAt = node.status() == MemberStatus.FAILED ? now : 0;
       return new Known(
@@ -127,7 +128,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           hasRecordTag(node),
           Release.UNKNOWN,
           0,
-          Port.UNKNOWN);
+          Port.UNKNOWN,
+          node.isEphemeral());
     }
 
     private boolean hasLeft() {
@@ -148,13 +150,23 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return !isListed && failedAt > 0 && since - failedAt >= MIN_REAP_MILLIS;
     }
 
-    private boolean isAlive() {
+    boolean isAlive() {
       return isListed && status == MemberStatus.ALIVE;
     }
 
     /** Returns whether the node has disappeared without leaving. */
     private boolean isLost() {
       return !isListed && (!hasLeft() || wasReaped());
+    }
+
+    /** Returns whether the node may be running behind a network partition. */
+    boolean isOutOfContact() {
+      return hasFailed() || isLost();
+    }
+
+    /** Returns when the node failed, left or vanished, in epoch milliseconds; 0 if it is alive. */
+    long absentSince() {
+      return failedAt > 0 ? failedAt : since;
     }
 
     private boolean isOutdated(long now) {
@@ -183,12 +195,22 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           (hasHandler && runs) || next.hasHandler,
           runs ? release : Release.UNKNOWN,
           isSame ? silentUntil : 0,
-          stays ? port : Port.UNKNOWN);
+          stays ? port : Port.UNKNOWN,
+          next.isEphemeral);
     }
 
     private Known missing(MemberStatus last, long now) {
       return new Known(
-          address, last, false, since > 0 ? since : now, failedAt, hasHandler, release, 0, port);
+          address,
+          last,
+          false,
+          since > 0 ? since : now,
+          failedAt,
+          hasHandler,
+          release,
+          0,
+          port,
+          isEphemeral);
     }
 
     /**
@@ -197,11 +219,21 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
      */
     private Known displaced() {
       return new Known(
-          address, MemberStatus.LEFT, false, since, since, false, release, 0, Port.UNKNOWN);
+          address,
+          MemberStatus.LEFT,
+          false,
+          since,
+          since,
+          false,
+          release,
+          0,
+          Port.UNKNOWN,
+          isEphemeral);
     }
 
     private Known withHandler() {
-      return new Known(address, status, isListed, since, failedAt, true, release, 0, port);
+      return new Known(
+          address, status, isListed, since, failedAt, true, release, 0, port, isEphemeral);
     }
 
     private Known asked(Release shown, long until) {
@@ -214,12 +246,22 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           hasHandler || shown.hasRecords(),
           shown,
           until,
-          port);
+          port,
+          isEphemeral);
     }
 
     private Known with(Port found) {
       return new Known(
-          address, status, isListed, since, failedAt, hasHandler, release, silentUntil, found);
+          address,
+          status,
+          isListed,
+          since,
+          failedAt,
+          hasHandler,
+          release,
+          silentUntil,
+          found,
+          isEphemeral);
     }
 
     /** Returns whether the node is alive and has never responded to a query. */
@@ -231,6 +273,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       JsonObject.Builder json = JsonObject.builder();
       if (failedAt > 0) {
         json.put("failed_at", failedAt);
+      }
+      if (isEphemeral) {
+        json.put("ephemeral", true);
       }
       if (release != Release.UNKNOWN) {
         json.put("answered", true).put("release", release.word());
@@ -257,7 +302,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
               .map(word -> Release.of(word.asText()))
               .orElse(hasAnswered ? Release.UNCONFIRMED : Release.UNKNOWN),
           json.member("silent_until").map(JsonValue::asLong).orElse(0L),
-          Port.UNKNOWN);
+          Port.UNKNOWN,
+          json.member("ephemeral").map(JsonValue::asBoolean).orElse(false));
     }
   }
 
@@ -304,11 +350,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           });
     }
     for (Node node : catalog.nodes()) {
-      if (next.size() < MAX_NODES && !Known.of(node, now).hasLeft()) {
+      if (!Known.of(node, now).hasLeft()) {
         next.putIfAbsent(node.name(), Known.of(node, now));
       }
     }
     next.remove(agent);
+    trim(next);
     boolean isAlone = next.values().stream().noneMatch(Known::isAlive);
     // Serf agents on loopback addresses are experiments, unless the local agent is on one too.
     next.values()
@@ -336,6 +383,24 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     KnownNodes result =
         isUndecided ? new KnownNodes(self, address, next) : new KnownNodes(agent, here, next);
     return result.equals(this) ? this : result;
+  }
+
+  /**
+   * Removes the entries in excess of the limit. Alive nodes take precedence, so that dead ones
+   * cannot displace them, and otherwise the nodes that were already known.
+   */
+  private void trim(Map<String, Known> next) {
+    if (next.size() > MAX_NODES) {
+      next.entrySet().stream()
+          .sorted(
+              Comparator.comparing((Map.Entry<String, Known> one) -> !one.getValue().isAlive())
+                  .thenComparing(one -> !nodes.containsKey(one.getKey()))
+                  .thenComparingLong(one -> -one.getValue().absentSince()))
+          .skip(MAX_NODES)
+          .map(Map.Entry::getKey)
+          .toList()
+          .forEach(next::remove);
+    }
   }
 
   /**
@@ -436,7 +501,14 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   /** Returns whether the Serf agent has forgotten failed nodes because it was restarted. */
   public boolean hasForgottenFailures() {
-    return nodes.values().stream().anyMatch(known -> known.hasFailed() && !known.isListed);
+    return nodes.values().stream()
+        .anyMatch(known -> known.hasFailed() && !known.isListed && !known.isEphemeral);
+  }
+
+  /** Returns whether a node is known to be replaced instead of repaired. */
+  public boolean isEphemeral(String name) {
+    Known known = nodes.get(name);
+    return known != null && known.isEphemeral;
   }
 
   /** Returns whether serf-handler has ever responded on a node. */
@@ -456,12 +528,20 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
             known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
   }
 
-  /** Returns the addresses, by name, of a random sample of the nodes that have been lost. */
+  /** Returns the addresses, by name, of a sample of the nodes that have been lost. */
   public Map<String, InetSocketAddress> addressesToRejoin() {
     return socketAddresses((name, known) -> known.isLost());
   }
 
-  /** Returns the addresses, by name, of a random sample of the nodes that have not left. */
+  /** Returns the addresses, by name, of a sample of the nodes that Serf lists as failed. */
+  public Map<String, InetSocketAddress> addressesToReconnect() {
+    Set<String> used = new HashSet<>(addresses((name, known) -> known.isAlive()).values());
+    used.add(address);
+    return socketAddresses(
+        (name, known) -> known.isListed && known.hasFailed() && !used.contains(known.address));
+  }
+
+  /** Returns the addresses, by name, of a sample of the nodes that have not left. */
   public Map<String, InetSocketAddress> addressesOfMembers() {
     return socketAddresses((name, known) -> !known.hasLeft() || known.isLost());
   }
@@ -482,13 +562,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   private Map<String, InetSocketAddress> socketAddresses(BiPredicate<String, Known> filter) {
-    List<Map.Entry<String, String>> all = new ArrayList<>(addresses(filter).entrySet());
-    Collections.shuffle(all);
+    Map<String, String> all = addresses(filter);
     Map<String, InetSocketAddress> socketAddresses = new HashMap<>();
-    for (Map.Entry<String, String> node : all.subList(0, Math.min(MAX_PROBED, all.size()))) {
-      InetSocketAddress address = Addresses.parseWithPort(node.getValue());
+    for (String name : new Absences(this).sample(all.keySet(), MAX_PROBED)) {
+      InetSocketAddress address = Addresses.parseWithPort(all.getOrDefault(name, ""));
       if (address != null) {
-        socketAddresses.put(node.getKey(), address);
+        socketAddresses.put(name, address);
       }
     }
     return socketAddresses;

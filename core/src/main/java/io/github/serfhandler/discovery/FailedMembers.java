@@ -33,14 +33,14 @@ public record FailedMembers(List<String> names, boolean more) {
 
   /** Returns the failed members of a catalog, truncated to the default response size. */
   public static FailedMembers of(Catalog catalog) {
-    return of(catalog, MAX_BYTES);
+    return of(catalog.nodes(), MAX_BYTES);
   }
 
-  /** Returns as many failed members of a catalog as fit into {@code maxBytes}. */
-  public static FailedMembers of(Catalog catalog, int maxBytes) {
+  /** Returns as many of the failed nodes as fit into {@code maxBytes}. */
+  public static FailedMembers of(List<Node> nodes, int maxBytes) {
     List<String> names = new ArrayList<>();
     int room = maxBytes;
-    for (Node node : catalog.nodes()) {
+    for (Node node : nodes) {
       if (node.status() == MemberStatus.FAILED) {
         room -= JsonValue.of(node.name()).compact().getBytes(UTF_8).length + 1;
         if (room < 0) {

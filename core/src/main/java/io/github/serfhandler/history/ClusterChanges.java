@@ -64,14 +64,6 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
         describeInstances(node.name(), states(before, old), states(after, node));
       }
     }
-    if (isCutOff(after) && !isCutOff(before)) {
-      receiver.accept(
-          Change.of(
-              time,
-              Kind.GUARD,
-              "partition",
-              "most nodes have failed in this node's view, which is probably a network partition"));
-    }
     for (Node old : before.nodes()) {
       if (after.node(old.name()).isEmpty() && old.status() != MemberStatus.LEFT) {
         add(Kind.LEFT, old, "is no longer in the member list");
@@ -82,12 +74,6 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
 
   private boolean isFirst() {
     return before.self().isEmpty();
-  }
-
-  private static boolean isCutOff(Snapshot snapshot) {
-    List<MemberStatus> all = snapshot.catalog().nodes().stream().map(Node::status).toList();
-    return Collections.frequency(all, MemberStatus.FAILED)
-        > Collections.frequency(all, MemberStatus.ALIVE);
   }
 
   private void add(Kind kind, Node node, String what) {

@@ -2,15 +2,18 @@ package io.github.serfhandler.membership;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.memberlist.SerfPing;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.RateLimiter;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -21,6 +24,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -40,6 +44,10 @@ public final class JoinEndpoint {
   /** The largest accepted difference between two clocks. It also limits replays of a request. */
   static final Duration MAX_SKEW = Duration.ofMinutes(5);
 
+  private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+  private static final int LOG_BURST = 5;
+
   /** Why a member refuses a request that is authentic. */
   enum Refusal {
     CLOCK,
@@ -49,12 +57,25 @@ public final class JoinEndpoint {
     INVALID
   }
 
+  /** Receives each machine that has obtained the keys. It must not block. */
+  public interface Listener {
+    void admitted(String name, InetAddress address, Instant tokenExpiry);
+  }
+
   private record Members(Member self, List<Member> all) {}
 
   private final Supplier<Keyring> keyring;
   private final BiFunction<String, List<Member>, Optional<Member>> absent;
   private final Clock clock;
+  private final Listener listener;
   private final Logger log;
+
+  /** An expired token or a recorded request must not flood the log. */
+  @GuardedBy("this")
+  private final RateLimiter logLimit;
+
+  @GuardedBy("this")
+  private long unlogged;
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Members members;
@@ -69,8 +90,11 @@ public final class JoinEndpoint {
   public JoinEndpoint(
       Supplier<Keyring> keyring,
       BiFunction<String, List<Member>, Optional<Member>> absent,
+      Listener listener,
       Clock clock,
       Logger log) {
+    this.listener = listener;
+    this.logLimit = RateLimiter.every(LOG_INTERVAL.toNanos(), LOG_BURST, 0, System.nanoTime());
     this.absent = absent;
     this.keyring = keyring;
     this.clock = clock;
@@ -117,14 +141,19 @@ public final class JoinEndpoint {
       JsonValue request = JsonValue.parse(content);
       long time = request.required("time").asLong();
       if (now > expiry) {
-        return refuse(Refusal.EXPIRED, client);
+        return refuse(
+            Refusal.EXPIRED,
+            client,
+            "its token expired at "
+                + Instant.ofEpochSecond(expiry)
+                + "; create a new one: serf-handler invite");
       } else if (time < now - MAX_SKEW.toSeconds() || time > now + MAX_SKEW.toSeconds()) {
-        return refuse(Refusal.CLOCK, client);
+        return refuse(Refusal.CLOCK, client, "its clock differs too much; synchronise the clocks");
       } else if (keys.isRotating()) {
         // Otherwise a token of the old key would obtain the new key.
-        return refuse(Refusal.ROTATING, client);
+        return refuse(Refusal.ROTATING, client, "a key rotation is incomplete");
       } else if (current == null) {
-        return refuse(Refusal.NOT_READY, client);
+        return refuse(Refusal.NOT_READY, client, "the local Serf agent does not respond");
       }
       Optional<JsonValue> probe = request.member("probe");
       if (probe.isPresent()) {
@@ -141,25 +170,48 @@ public final class JoinEndpoint {
       current.all.stream()
           .filter(member -> member.name().equals(name))
           .findAny()
+          .map(namesake -> isReplaceable(namesake, keys) ? asLeft(namesake) : namesake)
           .or(() -> absent.apply(name, isLookup ? List.of() : current.all))
           .ifPresent(namesake -> response.put("namesake", json(namesake)));
-      if (isLookup) {
-        return response;
+      if (!isLookup) {
+        listener.admitted(name, client, Instant.ofEpochSecond(expiry));
       }
-      log.log(
-          Level.INFO,
-          "sent the cluster's keys to %s at %s, whose join token expires at %s"
-              .formatted(
-                  SafeText.quote(name), Addresses.text(client), Instant.ofEpochSecond(expiry)));
       return response;
     } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
-      return refuse(Refusal.INVALID, client);
+      return refuse(Refusal.INVALID, client, "the request is invalid");
     }
   }
 
-  private JsonObject.Builder refuse(Refusal refusal, InetAddress client) {
-    // Only DEBUG, because an expired token or a recorded request could otherwise flood the log.
-    log.log(Level.DEBUG, "refused a join from " + Addresses.text(client) + ": " + refusal);
+  /**
+   * Returns whether a member is ephemeral and does not respond. If Serf still lists it as alive,
+   * the successor's {@link NameClaim} waits until the members have detected the failure.
+   */
+  private static boolean isReplaceable(Member namesake, Keyring keys) {
+    return Node.isEphemeral(namesake)
+        && namesake.status() != MemberStatus.LEFT
+        && !SerfPing.overUdp(
+            NameClaim.gossipPort(namesake), namesake.name(), keys.primary(), PING_TIMEOUT);
+  }
+
+  private static Member asLeft(Member member) {
+    return new Member(member.name(), member.addr(), member.port(), Map.of(), MemberStatus.LEFT);
+  }
+
+  private synchronized JsonObject.Builder refuse(Refusal refusal, InetAddress client, String why) {
+    long now = System.nanoTime();
+    if (logLimit.waitAt(now) > 0) {
+      unlogged++;
+    } else {
+      logLimit.add(1, now);
+      log.log(
+          Level.WARNING,
+          "refused a join from %s%s: %s"
+              .formatted(
+                  Addresses.text(client),
+                  unlogged == 0 ? "" : " (and " + unlogged + " earlier ones that were not logged)",
+                  why));
+      unlogged = 0;
+    }
     return JsonObject.builder().put("refusal", refusal.name());
   }
 

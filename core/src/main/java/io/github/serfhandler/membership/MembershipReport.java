@@ -60,7 +60,7 @@ public record MembershipReport(
    * Queries all alive members, and returns the reports by node name.
    *
    * @param silent the members not to wait for
-   * @param node the only absent member to report; empty for all
+   * @param node the only absent member to report; empty for all permanent ones
    * @param key the fingerprint of a key to look for; empty if the keyrings are of no interest
    */
   public static Map<String, MembershipReport> collect(
@@ -96,7 +96,7 @@ public record MembershipReport(
     JsonObject.Builder json = JsonObject.builder();
     List<String> names = new ArrayList<>();
     int room = MAX_NAMES_BYTES;
-    for (String name : absent(known).keySet()) {
+    for (String name : absent(known, /* withEphemeral= */ !node.isEmpty()).keySet()) {
       if (node.isEmpty() || node.equals(name)) {
         room -= JsonValue.of(name).compact().getBytes(UTF_8).length + 1;
         if (room < 0) {
@@ -115,10 +115,16 @@ public record MembershipReport(
   }
 
   /**
-   * Returns the addresses, by name, of the nodes that have failed or have disappeared without
-   * leaving. A node counts even if another member has its address, which DHCP may have reassigned.
+   * Returns the addresses, by name, of the permanent nodes that have failed or have disappeared
+   * without leaving. A node counts even if another member has its address, which DHCP may have
+   * reassigned.
    */
   public static Map<String, String> absent(KnownNodes known) {
+    return absent(known, /* withEphemeral= */ false);
+  }
+
+  /** Like {@link #absent(KnownNodes)}, but can include the ephemeral nodes. */
+  public static Map<String, String> absent(KnownNodes known, boolean withEphemeral) {
     Map<String, String> absent = new TreeMap<>();
     known
         .nodes()
@@ -131,6 +137,7 @@ public record MembershipReport(
                 absent.put(name, one.address());
               }
             });
+    absent.keySet().removeIf(name -> !withEphemeral && known.isEphemeral(name));
     return absent;
   }
 

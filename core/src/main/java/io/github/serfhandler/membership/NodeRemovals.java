@@ -15,6 +15,7 @@ import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,11 +34,17 @@ import java.util.function.Supplier;
  * it once it has left. The event has no effect on a node that stays alive.
  */
 public final class NodeRemovals implements AutoCloseable {
-  /** The name of the user event, whose payload is the name of the node. */
+  /**
+   * The name of the user event. Its payload has one node name per line; earlier releases understand
+   * only a single name.
+   */
   public static final String EVENT = "node_remove";
 
   /** How long a node may take to leave after the event. */
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+  /** Leaves room for the event's name and header within Serf's limit of 512 bytes. */
+  private static final int MAX_PAYLOAD = 450;
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -68,10 +75,27 @@ public final class NodeRemovals implements AutoCloseable {
     client.event(EVENT, Payload.of(node.getBytes(UTF_8)), /* coalesce= */ false);
   }
 
+  /** Tells all nodes to forget several nodes, with as few events as possible. */
+  public static void announce(SerfClient client, Collection<String> nodes) {
+    String batch = "";
+    for (String node : nodes) {
+      if (!batch.isEmpty() && (batch + node).getBytes(UTF_8).length > MAX_PAYLOAD) {
+        announce(client, batch);
+        batch = "";
+      }
+      batch += batch.isEmpty() ? node : "\n" + node;
+    }
+    if (!batch.isEmpty()) {
+      announce(client, batch);
+    }
+  }
+
   /** Receives any user event. Does not block. */
   public void received(UserEvent event) {
     if (event.name().equals(EVENT) && pending.size() < KnownNodes.MAX_NODES) {
-      pending.put(new String(event.payload().bytes(), UTF_8), System.nanoTime());
+      new String(event.payload().bytes(), UTF_8)
+          .lines()
+          .forEach(name -> pending.put(name, System.nanoTime()));
       worker.start("node-removals", this::step, log);
       worker.signal();
     }

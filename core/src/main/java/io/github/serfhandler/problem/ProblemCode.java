@@ -138,7 +138,8 @@ public enum ProblemCode {
   INSTANCE_OUTLIER(123, Kind.SERVICE),
   REQUESTS_FAILING(124, Kind.SERVICE),
   CHECK_UNSTABLE(125, Kind.SERVICE),
-  MULTIPLE_ACTIVE(126, Kind.SERVICE);
+  MULTIPLE_ACTIVE(126, Kind.SERVICE),
+  EPHEMERAL_NODE_FAILED(127, Kind.NODE);
 
   private final int number;
   private final Kind kind;

@@ -13,12 +13,14 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.Sites;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -167,12 +169,41 @@ class HistoryTest {
 
   @Test
   void namesAProbablePartition() {
-    show(member("web1", FAILED));
-    Catalog alone =
-        Catalog.of(List.of(member("web1", FAILED), member("web2", ALIVE), member("web3", FAILED)));
-    recorder.snapshot(
-        new Snapshot("web2", alone, View.EMPTY, Map.of()), new ZonePreference(Set.of(), 1));
-    assertThat(texts()).filteredOn(text -> text.contains("network partition")).hasSize(1);
+    history.open(folder);
+    MembershipRecorder membership = new MembershipRecorder(history, KnownNodes.NONE);
+    KnownNodes first = next(KnownNodes.NONE, 0, member("web1", FAILED));
+    Member[] both = {member("web1", FAILED), member("web3", FAILED)};
+    membership.nodes(next(first, 3600, both));
+    membership.nodes(next(first, 10, both));
+    membership.nodes(next(first, 11, both));
+    assertThat(texts()).singleElement().asString().contains("network partition");
+  }
+
+  private static KnownNodes next(KnownNodes known, int seconds, Member... others) {
+    List<Member> members = new ArrayList<>(List.of(others));
+    members.add(member("web2", "10.0.0.2", ALIVE));
+    return known.next("web2", Catalog.of(members), false, START + seconds * 1000L);
+  }
+
+  @Test
+  void recordsAddressesRemovalsKeysAndAdmissions() {
+    history.open(folder);
+    List<Member> before =
+        List.of(member("web1", "10.0.0.1", ALIVE), member("web2", "10.0.0.8", ALIVE));
+    KnownNodes saved = KnownNodes.NONE.next("web2", Catalog.of(before), false, START);
+    MembershipRecorder membership = new MembershipRecorder(history, saved);
+    KnownNodes moved = next(saved, 1, member("web1", "10.0.0.7", ALIVE));
+    membership.nodes(moved);
+    membership.nodes(moved.without("web1"));
+    Stream.of("a", "a", "b").forEach(membership::key);
+    membership.admitted("web3", InetAddress.getLoopbackAddress(), Instant.EPOCH);
+    assertThat(texts())
+        .containsExactly(
+            "web2 changed its address from 10.0.0.8:7946 to 10.0.0.2:7946",
+            "web1 changed its address from 10.0.0.1:7946 to 10.0.0.7:7946",
+            "web1 at 10.0.0.7:7946 was removed from the cluster",
+            "the gossip key was rotated; earlier join tokens are invalid",
+            "web3 at 127.0.0.1 received the cluster's keys from this node, with a token that expires at 1970-01-01T00:00:00Z");
   }
 
   @ParameterizedTest

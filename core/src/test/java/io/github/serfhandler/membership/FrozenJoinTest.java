@@ -207,7 +207,11 @@ class FrozenJoinTest {
   private JsonObject respond(Exchange exchange, Keyring keys, Member... members) {
     JoinEndpoint endpoint =
         new JoinEndpoint(
-            () -> keys, (name, peers) -> Optional.empty(), clockOf(exchange.response()), LOG);
+            () -> keys,
+            (name, peers) -> Optional.empty(),
+            (name, address, expiry) -> {},
+            clockOf(exchange.response()),
+            LOG);
     endpoint.members(INVITER.name(), List.of(members));
     endpoint.catalog(Catalog.of(List.of(members)));
     byte[] request = exchange.http().httpBody();

@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.membership.JoinClient.Handover;
+import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.util.http.HttpServer;
 import io.github.serfhandler.util.http.ServerResponse;
@@ -17,12 +18,14 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 import org.assertj.core.api.ThrowableAssertAlternative;
 import org.junit.jupiter.api.AfterEach;
@@ -39,8 +42,15 @@ class JoinProtocolTest {
   private volatile Keyring current = issuer;
   private volatile BiFunction<String, List<Member>, Optional<Member>> absent =
       (name, members) -> Optional.empty();
+  private final RecordingLog log = new RecordingLog();
+  private final List<String> admitted = new CopyOnWriteArrayList<>();
   private final JoinEndpoint endpoint =
-      new JoinEndpoint(() -> current, (name, members) -> absent.apply(name, members), clock, LOG);
+      new JoinEndpoint(
+          () -> current,
+          (name, members) -> absent.apply(name, members),
+          (name, address, expiry) -> admitted.add(name),
+          clock,
+          log);
   private final HttpServer server =
       new HttpServer(
           new HttpServer.Options(
@@ -98,6 +108,18 @@ class JoinProtocolTest {
     assertThat(handover.namesake()).isEmpty();
     assertThat(client().requestKeys("web2").namesake())
         .contains(member("web2", MemberStatus.FAILED));
+  }
+
+  @Test
+  void logsOnlyTheFirstUsesOfAnExpiredToken() throws Exception {
+    JoinClient client = client();
+    Handover unused = client.requestKeys("early");
+    Instant ignored = clock.advance(Duration.ofHours(2));
+    for (int i = 0; i < 20; i++) {
+      assertRefused(client).withMessageContaining("expired");
+    }
+    assertThat(admitted).containsExactly("early");
+    assertThat(log.lines()).hasSize(5).allMatch(line -> line.matches(".*127.0.0.1.*expired at.*"));
   }
 
   @Test

@@ -10,8 +10,11 @@ import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.sync.ConfigSync;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.gossip.PeerMessages;
+import io.github.serfhandler.history.MembershipRecorder;
+import io.github.serfhandler.membership.EphemeralReaper;
 import io.github.serfhandler.membership.JoinEndpoint;
 import io.github.serfhandler.membership.KeyringFile;
+import io.github.serfhandler.membership.KeyringState;
 import io.github.serfhandler.membership.LeftoverTags;
 import io.github.serfhandler.membership.NamesakeFinder;
 import io.github.serfhandler.membership.NodeRemovals;
@@ -25,7 +28,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 
 /**
  * Forgets removed nodes, and deletes outdated tags. If {@code keyring_file} is set, it also admits
- * new machines. It must be added after {@link ClusterModule}, which updates the known nodes.
+ * new machines and removes ephemeral ones. It must be added after {@link ClusterModule}, which
+ * updates the known nodes.
  *
  * @param sync the owner of the peer port; empty if this node receives no configuration
  */
@@ -38,17 +42,35 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
         new NodeRemovals(this::newClient, context.state().budget(), cluster::forget, log());
     registry.lifecycle.add(Part.CLUSTER, removals::close);
     registry.userEvents.add(removals::received);
+    MembershipRecorder recorder =
+        new MembershipRecorder(context.state().history(), cluster.known());
+    registry.afterEvaluation.add(() -> recorder.nodes(cluster.known()));
     NamesakeFinder namesakes = namesakeFinder(registry);
     boolean hasPeerPort = sync.filter(running -> !running.tags().isEmpty()).isPresent();
     registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
     Factories.keyringFile(context.settings())
         .ifPresent(
             keyring -> {
-              registry.housekeeping.add(keyring::current);
+              registry.housekeeping.add(
+                  () -> recorder.key(KeyringState.fingerprint(keyring.current().keys().get(0))));
+              reapEphemeralNodes(keyring, registry);
               registry.reportFromDisk(context.timing().retryGrace(), keyring::readProblems);
               registry.reportFromDisk(Duration.ZERO, keyring::rotationProblems);
-              sync.ifPresent(peerPort -> admit(keyring, namesakes, peerPort, registry));
+              sync.ifPresent(peerPort -> admit(keyring, namesakes, recorder, peerPort, registry));
             });
+  }
+
+  private void reapEphemeralNodes(KeyringFile keyring, Registry registry) {
+    EphemeralReaper reaper =
+        new EphemeralReaper(
+            context.state().cluster(),
+            this::newClient,
+            keyring::current,
+            context.state().budget(),
+            EphemeralReaper.DELAY,
+            log());
+    registry.lifecycle.add(Part.CLUSTER, reaper::close);
+    registry.listen(Stage.CLUSTER, reaper);
   }
 
   private NamesakeFinder namesakeFinder(Registry registry) {
@@ -65,9 +87,14 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
   }
 
   private static void admit(
-      KeyringFile keyring, NamesakeFinder namesakes, ConfigSync peerPort, Registry registry) {
+      KeyringFile keyring,
+      NamesakeFinder namesakes,
+      MembershipRecorder recorder,
+      ConfigSync peerPort,
+      Registry registry) {
     JoinEndpoint endpoint =
-        new JoinEndpoint(keyring::current, namesakes::find, Clock.systemUTC(), log());
+        new JoinEndpoint(
+            keyring::current, namesakes::find, recorder::admitted, Clock.systemUTC(), log());
     peerPort.route(JoinEndpoint.PATH, JoinEndpoint.MAX_BYTES, endpoint::respond);
     registry.listen(
         Stage.CLUSTER,

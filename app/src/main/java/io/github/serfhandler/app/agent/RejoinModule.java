@@ -17,6 +17,7 @@ import io.github.serfhandler.membership.IdentityGuard;
 import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.membership.NodeIdentity;
 import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.membership.Reconnector;
 import io.github.serfhandler.membership.Rejoiner;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -31,8 +32,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Keeps this node in its cluster when its address or name changes, or when Serf has forgotten the
- * other members. It must be added after {@link ClusterModule}, which updates the known nodes.
+ * Keeps this node in its cluster when its address or name changes, or when Serf has lost the other
+ * members. It must be added after {@link ClusterModule}, which updates the known nodes.
  */
 final class RejoinModule implements AgentModule, IdentityGuard.Host {
   private static final Problem NO_MEMBERS =
@@ -61,7 +62,17 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     registry.lifecycle.add(Part.CLUSTER, watch::close);
     registry.listen(Stage.CLUSTER, watch);
     registry.report(Duration.ZERO, watch::problems);
-    Factories.keyringFile(context.settings()).ifPresent(keyring -> rejoin(keyring, registry));
+    Optional<KeyringFile> keyring = Factories.keyringFile(context.settings());
+    keyring.ifPresent(file -> rejoin(file, registry));
+    Reconnector reconnector =
+        new Reconnector(
+            context.state().cluster()::known,
+            this::newClient,
+            keyring.map(file -> file::current),
+            context.state().budget()::isOverloaded,
+            log);
+    registry.lifecycle.add(Part.CLUSTER, reconnector::close);
+    registry.listen(Stage.CLUSTER, reconnector);
   }
 
   private void rejoin(KeyringFile keyring, Registry registry) {

@@ -28,6 +28,7 @@ final class ServiceModule implements AgentModule {
             context.confDir(),
             System.nanoTime());
     services.saveInBackground();
+    services.drainer().endShutdown();
     if (context.settings().value(SettingsTable.WATCH_PORTS)) {
       monitor.watchPorts();
     }

@@ -125,6 +125,12 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     return state.stream().anyMatch(List.of("active", "activating", "reloading")::contains);
   }
 
+  /** Returns whether systemd is shutting down. In a container, only the entrypoint knows that. */
+  public boolean mayBeShuttingDown() throws InterruptedException {
+    return isContainer()
+        || programs.run(List.of("systemctl", "is-system-running")).output().contains("stopping");
+  }
+
   /** Returns whether a unit starts at boot. */
   public boolean isEnabled(String unit) throws InterruptedException {
     return programs.run(List.of(serviceManager(), "is-enabled", unit)).output().contains("enabled");

@@ -209,6 +209,16 @@ public final class Transaction {
     }
   }
 
+  /**
+   * Starts a unit without waiting for those that it is ordered after, which may be waiting for this
+   * command during the boot.
+   */
+  void startAtOnce(String unit) throws IOException, InterruptedException {
+    if (!machine.isActive(unit)) {
+      control("start", unit, "--job-mode=ignore-dependencies");
+    }
+  }
+
   /** Makes a running unit read its files again. */
   public void reload(String unit) throws IOException, InterruptedException {
     control("reload", unit);
@@ -233,7 +243,8 @@ public final class Transaction {
     }
   }
 
-  private void control(String verb, String unit) throws IOException, InterruptedException {
+  private void control(String verb, String unit, String... options)
+      throws IOException, InterruptedException {
     change(
         verb + " " + machine.unitName(unit),
         () -> {
@@ -241,7 +252,8 @@ public final class Transaction {
             units.put(unit, new UnitState(machine.isActive(unit), machine.isEnabled(unit)));
           }
           reloadSystemd();
-          machine.systemctl(verb, unit);
+          machine.systemctl(
+              Stream.concat(Stream.of(verb, unit), Stream.of(options)).toArray(String[]::new));
         });
   }
 

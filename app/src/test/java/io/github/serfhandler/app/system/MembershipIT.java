@@ -9,6 +9,7 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.membership.JoinClient;
 import io.github.serfhandler.membership.JoinClient.Handover;
 import io.github.serfhandler.membership.JoinException;
@@ -19,6 +20,7 @@ import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
+import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -26,6 +28,10 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,6 +61,7 @@ class MembershipIT {
       options.add(
           SerfOptions.named(name)
               .withTag("products", "shop")
+              .withTag("ephemeral", String.valueOf(name.startsWith("spot")))
               .withSetting("keyring_file", keyringFile(name).toString()));
     }
     List<SerfNode> nodes = serf.startAll(options);
@@ -174,6 +181,82 @@ class MembershipIT {
     nodes.get(1).kill();
     assertThat(Run.of(on(nodes.get(0), "rotate-keys")).status()).isEqualTo(1);
     assertThat(Keyring.parse(Files.readString(keyringFile("web1")))).isEqualTo(original);
+  }
+
+  /** Makes the members believe in failed members that have never run. */
+  private void addDeadMembers(SerfNode node, int count) throws Exception {
+    RemoteMembers list =
+        RemoteMembers.read(Addresses.parseWithPort(node.gossipAddr()), original.decoded());
+    InetSocketAddress closed = new InetSocketAddress(node.host(), FreePort.find());
+    List<Callable<Boolean>> tasks = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String name = "dead-" + i;
+      tasks.add(
+          () -> {
+            list.release(name, closed, original.primary());
+            return true;
+          });
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(25);
+    for (Future<Boolean> task : threads.invokeAll(tasks)) {
+      assertThat(task.get()).isTrue();
+    }
+    threads.shutdown();
+    Waiting.until(
+        "the dead members",
+        () -> assertThat(node.members().values()).filteredOn("failed"::equals).hasSize(count));
+  }
+
+  @Test
+  void removesHundredsOfFailedNodesAtOnce() throws Exception {
+    List<SerfNode> nodes = start("web1", "web2");
+    SerfNode web1 = nodes.get(0);
+    addDeadMembers(web1, 200);
+    Run.of(on(web1, "rotate-keys")).assertFailed(1, "serf-handler remove --failed");
+    Run.of(on(web1, "remove", "dead-1", "dead-200")).assertFailed(1, "nothing was removed");
+    Run.of(on(web1, "remove", "dead-1", "web2")).assertFailed(1, "it is alive");
+    assertThat(Run.of(on(web1, "remove", "--failed", "--dry-run")).out()).contains("dead-199 at");
+    assertThat(Run.of(on(web1, "remove", "dead-1", "dead-2")).out()).endsWith("removed 2 nodes\n");
+
+    Run removal = Run.of(on(web1, "remove", "--failed"));
+
+    assertThat(removal.out()).as(removal.toString()).contains("dead-199 at", "removed ");
+    for (SerfNode node : nodes) {
+      Waiting.until("Serf", () -> assertThat(node.members()).containsOnlyKeys("web1", "web2"));
+      Waiting.until("the saved nodes", () -> assertThat(savedNodes(node)).doesNotContain("dead"));
+    }
+    rotateKeys(web1);
+    Waiting.until(
+        "the history",
+        () ->
+            assertThat(Run.of(on(nodes.get(1), "history", "--since=1h")).out())
+                .contains("was removed from the cluster", "the gossip key was rotated"));
+  }
+
+  @Test
+  void anIsolatedNodeRemovesNothingWithoutForce() throws IOException {
+    List<SerfNode> nodes = start("web1", "web2", "web3");
+    SerfNode web1 = nodes.get(0);
+    nodes.subList(1, 3).forEach(SerfNode::kill);
+    nodes.subList(1, 3).forEach(node -> web1.awaitStatus(node, "failed"));
+
+    assertThat(Run.of(on(web1, "remove", "web2", "web3")).err()).contains("isolated", "--force");
+    assertThat(Run.of(on(web1, "remove", "--failed")).status()).isEqualTo(1);
+    assertThat(web1.members()).hasSize(3);
+
+    assertThat(Run.of(on(web1, "remove", "--failed", "--force")).status()).isZero();
+    assertThat(web1.members()).containsOnlyKeys("web1");
+  }
+
+  @Test
+  void aFailedEphemeralNodeIsANoteAndDoesNotBlockARotation() throws IOException {
+    List<SerfNode> nodes = start("web1", "web2", "spot1");
+    nodes.get(2).kill();
+    nodes.subList(0, 2).forEach(node -> node.awaitStatus(nodes.get(2), "failed"));
+
+    Run status = Run.of(on(nodes.get(0), "status", "--wait", Waiting.PATIENT));
+    assertThat(status.out()).contains("all is well", "ephemeral node failed");
+    rotateKeys(nodes.get(0));
   }
 
   @Test

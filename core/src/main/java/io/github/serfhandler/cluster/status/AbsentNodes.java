@@ -19,8 +19,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Identifies failed or silent members whose absence is expected: renamed nodes and drained nodes.
- * Stateless.
+ * Identifies failed or silent members whose absence is expected: renamed, drained and ephemeral
+ * nodes. Stateless.
  *
  * <p>Serf lists the former name of a renamed machine for a day, for a few seconds as alive and then
  * as failed. A machine that was drained before a reboot is listed as failed like any other.
@@ -110,6 +110,17 @@ public final class AbsentNodes {
     }
     problems.replaceAll(one -> one.because(one.reason() + drainOf(catalog, one.nodes().get(0))));
     return problems;
+  }
+
+  /** Returns a note about failed ephemeral nodes; empty if there are none. */
+  static List<Problem> ofEphemeral(Set<String> failed) {
+    return failed.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.of(Severity.NOTE, ProblemCode.EPHEMERAL_NODE_FAILED, "ephemeral node failed")
+                .because("it is forgotten after some minutes, unless a network partition is likely")
+                .fix("wait, or run: serf-handler remove " + ClusterStatus.name(failed))
+                .on(failed));
   }
 
   private static String drainOf(Catalog catalog, String node) {

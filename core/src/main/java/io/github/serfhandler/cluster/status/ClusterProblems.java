@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.Absences;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
@@ -37,7 +38,8 @@ import java.util.stream.Collectors;
  *
  * <p>A node that sees no other node reports only that, because its other observations follow from
  * it. A drained or standby instance is not a problem while other instances are in rotation. The
- * reboot of a drained node is only a note for the first 15 minutes.
+ * reboot of a drained node is only a note for the first 15 minutes, and the failure of an ephemeral
+ * node is always a note.
  */
 public final class ClusterProblems {
   /** The problem text for a node that sees no other node although it has seen others before. */
@@ -273,6 +275,8 @@ public final class ClusterProblems {
 
   private void addSplitOff() {
     Map<String, String> apart = new LinkedHashMap<>(evidence.known.splitOff(now));
+    // The address of an ephemeral node soon belongs to another machine.
+    apart.keySet().removeIf(evidence.known::isEphemeral);
     Problem notJoined =
         Problem.critical(
             ProblemCode.NODE_NOT_JOINED,
@@ -365,13 +369,20 @@ public final class ClusterProblems {
                   .naming(names.size() == 1 ? names.get(0) : "")
                   .on(nodes));
         });
+    Set<String> ephemeral = new TreeSet<>(others);
+    ephemeral.removeIf(name -> snapshot.node(name).filter(Node::isEphemeral).isEmpty());
+    if (isMajority(ephemeral)) {
+      ephemeral.removeIf(evidence.known::hasOtherKey); // This side may have missed a rotation.
+    }
+    others.removeAll(ephemeral);
+    problems.addAll(AbsentNodes.ofEphemeral(ephemeral));
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
     rebooting.removeIf(evidence.known::hasOtherKey);
     others.removeAll(rebooting);
     problems.addAll(AbsentNodes.ofDrained(snapshot.catalog(), rebooting, evidence.known, now));
     if (!others.isEmpty()) {
       Problem failure =
-          isMajority()
+          isMajority(others)
               ? Problem.critical(ProblemCode.NODE_FAILED, FAILED)
               : Problem.warning(ProblemCode.NODE_FAILED, FAILED);
       problems.add(
@@ -488,11 +499,11 @@ public final class ClusterProblems {
   }
 
   /**
-   * Returns whether at least half of the nodes have failed, so that the local node may be the
-   * cause.
+   * Returns whether at least half of the nodes have failed together with one of the given nodes, so
+   * that the local node may be the cause.
    */
-  private boolean isMajority() {
-    return failed.size() > alive;
+  private boolean isMajority(Set<String> nodes) {
+    return new Absences(evidence.known).largestGroup(nodes, failed) > alive;
   }
 
   private String remedy(Set<String> nodes) {
@@ -507,7 +518,7 @@ public final class ClusterProblems {
           + ": check that it has the cluster's gossip encryption key and that its UDP port is"
           + " open; if it hangs, restart it";
     }
-    if (isMajority()) {
+    if (isMajority(nodes)) {
       return "check the network between this node and the failed nodes, and that all of"
           + " them have the same gossip encryption key";
     }
@@ -521,11 +532,11 @@ public final class ClusterProblems {
           + ", which other nodes can reach";
     }
     if (nodes.size() > 1) {
-      // Do not suggest removing them: Serf does not reconnect to removed nodes, so a partition
-      // would
-      // never heal.
-      return "check the network between this node and the failed nodes; if they are"
-          + " reachable, start their Serf agents";
+      // Do not suggest removing nodes that may be behind a partition.
+      boolean areTogether = 2 * new Absences(evidence.known).largestGroup(nodes) > nodes.size();
+      return areTogether
+          ? "check the network between this node and the failed nodes; if they are reachable, start their Serf agents"
+          : "start the Serf agents on the failed nodes; if they were removed permanently, run: serf-handler remove --failed";
     }
     String name = nodes.iterator().next();
     return "start the Serf agent on the failed node"

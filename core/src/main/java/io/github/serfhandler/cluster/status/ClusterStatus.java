@@ -323,12 +323,12 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the node name to use in a suggested command, or the placeholder {@code NAME} if there
-   * are several nodes or the name has unsafe characters.
+   * Returns the argument for a suggested {@code remove}. It is the placeholder {@code NAME} if the
+   * name has unsafe characters.
    */
   static String name(Set<String> names) {
     String first = names.iterator().next();
-    return names.size() == 1 && NameRules.isLegal(first) ? first : "NAME";
+    return names.size() > 1 ? "--failed" : NameRules.isLegal(first) ? first : "NAME";
   }
 
   /**

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * @param problems as many of the node's own problems as fit, most severe first; their texts are
  *     shortened if not all fit
  * @param omittedProblems the number of problems that did not fit
- * @param failed the members that the node sees as failed
+ * @param failed the permanent members that the node sees as failed
  * @param keys a summary of the node's configuration by product; products that do not fit are
  *     omitted
  * @param cluster the {@code config.fleet} identity whose signed configuration the node accepts;
@@ -185,7 +185,10 @@ public record NodeStatus(
         fitting.put(product.getKey(), product.getValue());
       }
     }
-    FailedMembers listed = FailedMembers.of(catalog, MAX_FAILED_BYTES);
+    FailedMembers listed =
+        FailedMembers.of(
+            catalog.nodes().stream().filter(node -> !node.isEphemeral()).toList(),
+            MAX_FAILED_BYTES);
     List<String> names = new ArrayList<>(listed.names());
     if (!names.isEmpty()) {
       names.removeAll(

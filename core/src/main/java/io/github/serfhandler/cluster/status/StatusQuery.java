@@ -189,7 +189,9 @@ public final class StatusQuery {
   }
 
   private ClusterStatus status(Map<String, Port> ports) {
-    return new ClusterStatus(answers, asked, names(MemberStatus.FAILED), ports);
+    Set<String> failed = names(MemberStatus.FAILED);
+    failed.removeIf(known::isEphemeral); // The responses omit these too.
+    return new ClusterStatus(answers, asked, failed, ports);
   }
 
   private void add(ClusterQuery.Answers found) {

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
  */
 public final class Drainer {
+  /** The reason of the drain with which an ephemeral node shuts down. It is stored. */
+  public static final String SHUTDOWN = "by the shutdown of the machine";
+
   /** Leaves a command time for its response. A healthy disk needs a few milliseconds. */
   private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -273,6 +276,16 @@ public final class Drainer {
       // This also ends drains that cover all ports.
       requireMayChange(ServiceTags.withoutPort(service), by);
       drains.remove(List.of(service), by);
+    }
+  }
+
+  /** Ends the drain that a shutdown has left behind, and keeps those of operators. */
+  public void endShutdown() {
+    synchronized (services) {
+      DrainedServices.Drain drain = drains.now().drains().get(LocalServices.ALL);
+      if (drain != null && drain.reason().equals(SHUTDOWN)) {
+        drains.change(present -> present.without(LocalServices.ALL::equals));
+      }
     }
   }
 

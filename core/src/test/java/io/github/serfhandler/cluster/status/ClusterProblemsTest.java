@@ -145,6 +145,35 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void aFailedEphemeralNodeIsANoteUnlessItsServiceIsGone() {
+    String web = "svc=shop/web:80";
+    Member failed = node(3, FAILED, web, "ephemeral=true");
+    assertThat(problems(node(1, ALIVE), node(2, ALIVE, web), failed))
+        .singleElement()
+        .returns(ProblemCode.EPHEMERAL_NODE_FAILED, Problem::code)
+        .matches(Problem::isNote);
+    assertThat(problems(node(1, ALIVE), node(2, ALIVE), failed))
+        .map(Problem::code)
+        .containsExactly(ProblemCode.SERVICE_DOWN);
+  }
+
+  @Test
+  void doesNotBlameTheNetworkForNodesThatFailedOneByOne() {
+    List<Member> members = new ArrayList<>(List.of(node(1, ALIVE), node(2, ALIVE)));
+    for (int number = 3; number < 9; number++) {
+      members.add(node(number, FAILED));
+      known = known.next("web1", Catalog.of(members), false, number * 100_000L);
+    }
+    assertThat(problems(Catalog.of(members)))
+        .singleElement()
+        .returns(Problem.Severity.WARNING, Problem::severity)
+        .extracting(Problem::remedy)
+        .asString()
+        .endsWith("serf-handler remove --failed")
+        .doesNotContain("network");
+  }
+
+  @Test
   void findsNothingInAHealthyCluster() {
     assertThat(problems(node(1, ALIVE))).isEmpty();
     assertThat(problems(node(1, ALIVE, "svc=shop/web:80"), node(2, MemberStatus.LEFT))).isEmpty();

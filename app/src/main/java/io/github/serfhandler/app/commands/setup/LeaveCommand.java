@@ -6,22 +6,27 @@ import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.ShutdownUnit;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.service.registry.DrainRequest;
+import io.github.serfhandler.service.registry.Drainer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * {@code leave}: takes this machine out of its cluster. It also completes an interrupted run, and
@@ -30,6 +35,9 @@ import java.util.Optional;
 public final class LeaveCommand {
   private static final Setting<Boolean> YES =
       Setting.ofSwitch("--yes", "confirm that this machine is to leave the cluster");
+
+  private static final Setting<Boolean> AT_SHUTDOWN =
+      Setting.ofSwitch("--at-shutdown", "used by an ephemeral node; leaves until the next boot");
 
   private final Invocation invocation;
   private final CommandTable commands;
@@ -50,11 +58,16 @@ public final class LeaveCommand {
             "leave",
             "drains this machine and takes it out of the cluster",
             invocation -> run(invocation, commands, Machine.local()))
-        .options(YES);
+        .options(YES, AT_SHUTDOWN);
   }
 
   private static int run(Invocation invocation, CommandTable commands, Machine machine)
       throws IOException, InterruptedException {
+    if (invocation.value(AT_SHUTDOWN)) {
+      machine.requireNodeControl("leave");
+      new LeaveCommand(invocation, commands, machine).leaveUntilBoot();
+      return ExitStatus.DONE;
+    }
     if (!invocation.value(YES)) {
       throw new UsageException(
           "this command drains all services of this machine, leaves the cluster, and disables Serf and serf-handler; to confirm, add --yes");
@@ -81,6 +94,28 @@ public final class LeaveCommand {
     invocation.out().flush();
   }
 
+  /** Drains an ephemeral node and makes Serf leave, but keeps the keys for the next boot. */
+  private void leaveUntilBoot() throws IOException, InterruptedException {
+    if (node.setup().filter(NodeSetup::isEphemeral).isEmpty() || !machine.mayBeShuttingDown()) {
+      invocation.print("nothing to do, because this is not the shutdown of an ephemeral node");
+      return;
+    }
+    DrainRequest request =
+        new DrainRequest(
+            null,
+            /* inUse= */ false,
+            Drainer.SHUTDOWN,
+            /* keepsReason= */ true,
+            /* mustExist= */ false);
+    if (new AgentClient(node.settings()).order(request).isPresent()) {
+      drain(machine.isContainer() ? "--timeout=3s" : "--timeout=20s");
+    }
+    try (SerfClient client = node.inspector().client()) {
+      client.leave();
+    }
+    invocation.print("left the cluster");
+  }
+
   private void leave(Transaction transaction) throws IOException, InterruptedException {
     Optional<Member> self = node.inspector().self();
     if (self.isPresent()) {
@@ -98,6 +133,7 @@ public final class LeaveCommand {
           "this node is not connected, so the other nodes cannot be told; if they report it as failed, run on one of them: serf-handler remove "
               + name);
     }
+    ShutdownUnit.apply(machine, transaction, /* isWanted= */ false);
     transaction.stop(NodeFiles.DAEMON_UNIT);
     transaction.disable(NodeFiles.DAEMON_UNIT);
     transaction.disable(NodeFiles.SERF_UNIT);
@@ -119,8 +155,10 @@ public final class LeaveCommand {
     }
   }
 
-  private void drain() {
-    if (command(invocation.err(), "drain", "--wait") != ExitStatus.DONE) {
+  private void drain(String... options) {
+    String[] words =
+        Stream.concat(Stream.of("drain", "--wait"), Stream.of(options)).toArray(String[]::new);
+    if (command(invocation.err(), words) != ExitStatus.DONE) {
       invocation.warn("the drain is incomplete; leaving the cluster anyway");
     }
   }

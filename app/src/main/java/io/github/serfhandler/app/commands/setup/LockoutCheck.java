@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.setup;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
@@ -32,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * thread.
  *
  * <p>At each stage, it collects a {@link MembershipReport} from all members. One report of an
- * absent member, or of a keyring file that does not follow the rotation, stops the command. A
- * member that cannot tell only causes a warning, or else one machine without the daemon would
- * prevent the replacement of a leaked key.
+ * absent permanent member, or of a keyring file that does not follow the rotation, stops the
+ * command. A member that cannot tell only causes a warning, or else one machine without the daemon
+ * would prevent the replacement of a leaked key.
  */
 final class LockoutCheck {
   private static final int MAX_NAMES = 50;
@@ -99,11 +100,12 @@ final class LockoutCheck {
                   known.afterAbsence(self, Catalog.of(members), System.currentTimeMillis()))
               .keySet());
     }
+    absent.removeIf(known::isEphemeral); // Earlier releases report these too.
+    Set<String> ephemeral = new TreeSet<>();
     for (Member member : members) {
+      absent.remove(member.name());
       if (member.status() == MemberStatus.FAILED) {
-        absent.add(member.name());
-      } else {
-        absent.remove(member.name());
+        (Node.isEphemeral(member) ? ephemeral : absent).add(member.name());
       }
     }
     if (!absent.isEmpty()) {
@@ -116,7 +118,13 @@ final class LockoutCheck {
                       ? "would miss the new key and be locked out"
                       : "became unavailable",
                   hasDaemon ? "" : "start serf-handler on this node, and ",
-                  ShellWord.of(absent.iterator().next())));
+                  absent.size() > 1 ? "--failed" : ShellWord.of(absent.iterator().next())));
+    }
+    ephemeral.removeIf(name -> !warned.add(name));
+    if (!ephemeral.isEmpty()) {
+      warnings.accept(
+          "failed ephemeral nodes do not receive the new key: %s; replace any that is still running, or join it with a new token"
+              .formatted(list(ephemeral)));
     }
     List<String> withMore =
         reports.entrySet().stream()

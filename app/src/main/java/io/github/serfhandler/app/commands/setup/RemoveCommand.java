@@ -4,88 +4,163 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.commands.config.ProgressThrottle;
+import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.Absences;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
-import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.membership.MembershipReport;
 import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.advice.NameSuggestions;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.TreeSet;
 
-/** {@code remove}: makes all nodes forget a node that is no longer running. Stateless. */
+/**
+ * {@code remove}: makes all nodes forget nodes that are no longer running. It chooses and checks
+ * the nodes, and {@link MemberRemoval} removes them. Confined to one thread.
+ */
 public final class RemoveCommand {
-  /** The time for each daemon to see the node as left, and to release its retained instances. */
-  private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
+  private static final Setting<Boolean> FAILED =
+      Setting.ofSwitch("--failed", "remove all failed nodes");
+  private static final Setting<Boolean> FORCE =
+      Setting.ofSwitch("--force", "remove the nodes even if they may only be cut off");
 
-  /** How long to wait if no further node forgets the removed one. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
-  private RemoveCommand() {}
+  private final Invocation invocation;
+  private final SerfClient client;
+  private final MemberRemoval removal;
+  private final List<Member> members;
+  private final KnownNodes known;
+
+  private RemoveCommand(Invocation invocation, SerfClient client) {
+    this.invocation = invocation;
+    this.client = client;
+    this.members = client.members();
+    KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
+    Catalog catalog = Catalog.of(members);
+    long now = System.currentTimeMillis();
+    this.known = saved.next(client.stats().agentName(), catalog, /* mayHaveRestarted= */ true, now);
+    this.removal = new MemberRemoval(invocation, client, SerfOnlyNodes.of(catalog, saved, now));
+  }
 
   public static Command command() {
-    return new Command("remove", "makes the cluster forget a failed node", RemoveCommand::run)
-        .arguments("NODE")
+    return new Command("remove", "makes the cluster forget failed nodes", RemoveCommand::run)
+        .arguments("[NODE] ...")
+        .options(FAILED, FORCE, SetupOptions.DRY_RUN)
         .settings("rpc conf_dir");
   }
 
   private static int run(Invocation invocation) throws InterruptedException {
-    String name = invocation.arguments().get(0);
+    if (invocation.arguments().isEmpty() != invocation.value(FAILED)) {
+      throw new UsageException("give either the names of the nodes or --failed");
+    }
     try (SerfClient client = Factories.client(invocation.settings())) {
       InviteCommand.requireNoClone(invocation.settings(), client);
-      KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
-      List<Member> members = client.members();
-      List<String> known = new ArrayList<>(saved.nodes().keySet());
-      members.forEach(member -> known.add(member.name()));
-      ProgressWait wait = new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation));
-      Set<String> serfOnly =
-          SerfOnlyNodes.of(Catalog.of(members), saved, System.currentTimeMillis());
-      Supplier<Map<String, MembershipReport>> reports =
-          () -> MembershipReport.collect(wait.reader(SerfReader.of(client)), serfOnly, name, "");
-      boolean isKnown =
-          known.contains(name) || mayBeKnown(name, reports.get().values(), invocation);
-      // Serf passes this on to the agents that list the node, even if the local one does not.
-      if (isListedAsGone(client, name) || isKnown) {
-        client.forceLeave(name, /* prune= */ false);
-      }
-      // Announce an unknown name too, because a node that has not responded may remember it.
-      NodeRemovals.announce(client, name);
-      if (!isKnown) {
-        throw new FailedException(
-            "this node does not know a node named %s, but asked the other nodes to forget it%s"
-                .formatted(SafeText.quote(name), NameSuggestions.hint(name, known)));
-      }
-      Thread.sleep(SETTLE_TIME.toMillis());
-      awaitForgotten(name, reports, wait);
-      if (isListedAsGone(client, name)) {
-        client.forceLeave(name, /* prune= */ true);
-      }
+      new RemoveCommand(invocation, client).run();
     }
-    invocation.print("removed " + name);
-    invocation.out().flush();
-    invocation.note(
-        "The machine still has the cluster's keys, and can rejoin if it starts again. To prevent that, run: serf-handler rotate-keys");
     return ExitStatus.DONE;
   }
 
-  private static boolean mayBeKnown(
-      String name, Collection<MembershipReport> reports, Invocation invocation) {
+  private void run() throws InterruptedException {
+    boolean isAll = invocation.value(FAILED);
+    Set<String> names = isAll ? failed() : named();
+    if (names.isEmpty()) {
+      invocation.print("no node has failed");
+      return;
+    }
+    if (isAll || names.size() > 1 || invocation.value(SetupOptions.DRY_RUN)) {
+      names.forEach(this::show);
+    }
+    if ((isAll || names.size() > 1) && !invocation.value(FORCE)) {
+      requireNotIsolated(names);
+    }
+    if (invocation.value(SetupOptions.DRY_RUN)) {
+      invocation.print("This was a dry run; no node was removed.");
+      return;
+    }
+    Set<String> removed = new HashSet<>();
+    while (!names.isEmpty()) {
+      removal.remove(names);
+      removed.addAll(names);
+      // A response has room for only some of the nodes that this node does not know itself.
+      names = isAll ? reported() : new TreeSet<>();
+      names.removeAll(removed);
+      names.forEach(this::show);
+    }
+    invocation.print(
+        "removed " + (removed.size() == 1 ? removed.iterator().next() : removed.size() + " nodes"));
+    invocation.out().flush();
+    invocation.note(
+        "A removed machine still has the cluster's keys, and can rejoin if it starts again. To prevent that, run: serf-handler rotate-keys");
+  }
+
+  /** Returns the nodes that have failed for this or any other node. */
+  private Set<String> failed() {
+    Set<String> names = reported();
+    names.addAll(MembershipReport.absent(known, /* withEphemeral= */ true).keySet());
+    members.stream()
+        .filter(one -> one.status() == MemberStatus.FAILED)
+        .forEach(one -> names.add(one.name()));
+    return names;
+  }
+
+  /** Returns the absent nodes that the daemons name, except for those that are running here. */
+  private Set<String> reported() {
+    Set<String> names = new TreeSet<>(NaturalOrder.INSTANCE);
+    removal.reports("").values().forEach(report -> names.addAll(report.absent()));
+    client.members().stream()
+        .filter(MemberRemoval::isRunning)
+        .forEach(one -> names.remove(one.name()));
+    return names;
+  }
+
+  /** Returns the arguments, and fails for a node that is running or that nobody knows. */
+  private Set<String> named() {
+    Set<String> names = new LinkedHashSet<>(invocation.arguments());
+    MemberRemoval.requireNotRunning(names, members);
+    List<String> all = new ArrayList<>(known.nodes().keySet());
+    members.forEach(member -> all.add(member.name()));
+    for (String name : names) {
+      if (!all.contains(name) && !mayBeKnown(name)) {
+        boolean announces = names.size() == 1 && !invocation.value(SetupOptions.DRY_RUN);
+        if (announces) {
+          NodeRemovals.announce(client, name); // A node that has not responded may remember it.
+        }
+        throw new FailedException(
+            "this node does not know a node named %s, %s%s"
+                .formatted(
+                    SafeText.quote(name),
+                    announces ? "but asked the other nodes to forget it" : "so nothing was removed",
+                    NameSuggestions.hint(name, all)));
+      }
+    }
+    return names;
+  }
+
+  private boolean mayBeKnown(String name) {
+    Collection<MembershipReport> reports = removal.reports(name).values();
     if (reports.stream().anyMatch(one -> one.absent().contains(name))) {
       return true;
     }
@@ -98,44 +173,39 @@ public final class RemoveCommand {
     return hasUnnamed;
   }
 
-  private static void awaitForgotten(
-      String name, Supplier<Map<String, MembershipReport>> reports, ProgressWait wait)
-      throws InterruptedException {
-    wait.restart();
-    while (true) {
-      List<String> remaining =
-          reports.get().entrySet().stream()
-              .filter(one -> one.getValue().absent().contains(name))
-              .map(Map.Entry::getKey)
-              .toList();
-      if (remaining.isEmpty()) {
-        return;
-      }
-      wait.done(-remaining.size());
-      if (wait.isOver(TIMEOUT)) {
-        throw new FailedException(
-            "cannot remove %s from %s; run this command again, on %s"
-                .formatted(name, Names.of(remaining), remaining.get(0)));
-      }
-      wait.show("waiting for %s to forget %s".formatted(Names.of(remaining), name));
-      wait.pause(SETTLE_TIME);
-    }
+  private void show(String name) {
+    KnownNodes.Known one = known.nodes().get(name);
+    String address = one == null ? "" : " at " + one.address();
+    String failure =
+        one == null || one.failedAt() == 0
+            ? ""
+            : ", failed since " + Instant.ofEpochSecond(one.failedAt() / 1000);
+    invocation.print("to remove: " + SafeText.escape(name) + address + failure);
+    invocation.out().flush();
   }
 
-  /** Returns whether Serf lists a node as failed or left, and fails if the node is running. */
-  private static boolean isListedAsGone(SerfClient client, String name) {
-    Optional<MemberStatus> status =
-        client.members().stream()
-            .filter(one -> one.name().equals(name))
-            .map(Member::status)
-            .findAny();
-    if (status.isPresent()
-        && status.get() != MemberStatus.FAILED
-        && status.get() != MemberStatus.LEFT) {
-      throw new FailedException(
-          "cannot remove %s: it is %s; if it has just failed, wait a few seconds, and otherwise run on that machine: serf-handler leave --yes"
-              .formatted(name, status.get().word()));
+  /** Fails if the nodes may be the healthy side of a network partition. */
+  private void requireNotIsolated(Set<String> names) {
+    Absences absences = new Absences(known);
+    // As for all probes, only daemons count, because any Serf agent can join for a moment.
+    List<String> lost = absences.outOfContact().stream().filter(known::hasHandler).toList();
+    int group = absences.largestGroup(lost.stream().filter(names::contains).toList(), lost);
+    Map<String, InetSocketAddress> running = new HashMap<>(known.addressesToReconnect());
+    running.keySet().retainAll(names);
+    running.keySet().removeAll(ConnectProbe.failures(running, PROBE_TIMEOUT).keySet());
+    String evidence;
+    if (absences.alive() == 1 && !Collections.disjoint(names, absences.outOfContact())) {
+      evidence = "it sees no other node";
+    } else if (group >= absences.alive()) {
+      evidence =
+          "%d nodes failed together, and only %d are alive".formatted(group, absences.alive());
+    } else if (!running.isEmpty()) {
+      evidence = "Serf is still running at the address of " + Names.of(running.keySet());
+    } else {
+      return;
     }
-    return status.isPresent();
+    throw new FailedException(
+        "cannot remove the nodes, because this node may be the isolated one: %s; check the network, and if the machines are really gone, add --force"
+            .formatted(evidence));
   }
 }

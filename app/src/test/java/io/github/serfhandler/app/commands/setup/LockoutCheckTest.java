@@ -118,6 +118,22 @@ class LockoutCheckTest {
   }
 
   @Test
+  void onlyWarnsOfAFailedEphemeralNodeEvenIfAnEarlierReleaseReportsIt() {
+    start("self", missing(), ROTATED);
+    startEarlierRelease("old", new FailedMembers(List.of("spot"), false));
+    members.add(
+        new Member(
+            "spot",
+            Addresses.parse("10.0.0.3"),
+            7946,
+            Map.of("ephemeral", "true"),
+            MemberStatus.FAILED));
+    check.verify(Stage.NOTHING, "key");
+    check.verify(Stage.NOTHING, "key");
+    assertThat(warnings).filteredOn(text -> text.contains("spot")).hasSize(1);
+  }
+
+  @Test
   void usesTheSavedNodesOnlyWithoutTheDaemon() {
     saved = missing("web2");
     assertStops(Stage.NOTHING, "start serf-handler on this node", "remove web2");
@@ -131,7 +147,7 @@ class LockoutCheckTest {
         "web1",
         missing(IntStream.range(0, 1000).mapToObj(i -> "n" + i).toArray(String[]::new)),
         ROTATED);
-    assertStops(Stage.NOTHING, "remove n0");
+    assertStops(Stage.NOTHING, "remove --failed");
     assertThat(MembershipReport.collect(cluster, Set.of(), "n999", "").values())
         .map(MembershipReport::absent)
         .containsExactly(List.of("n999"));

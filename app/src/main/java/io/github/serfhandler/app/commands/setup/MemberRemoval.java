@@ -1,0 +1,154 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.commands.config.ProgressThrottle;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.ProgressWait;
+import io.github.serfhandler.cluster.SerfReader;
+import io.github.serfhandler.membership.MembershipReport;
+import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.util.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Removes nodes from all Serf agents and daemons. Confined to one thread.
+ *
+ * <p>The nodes are first marked as left, which a running node refutes. Only when the daemons have
+ * forgotten them are they deleted from Serf's lists, which cannot be undone.
+ */
+final class MemberRemoval {
+  /** The time for each daemon to see a node as left, and to release its retained instances. */
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
+
+  /** How long to wait if no further node forgets a removed one. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /**
+   * Serf responds to a removal once it has gossiped it, so this many connections limit its queue to
+   * about one packet.
+   */
+  private static final int CONNECTIONS = 32;
+
+  private final Invocation invocation;
+  private final SerfClient client;
+  private final Set<String> serfOnly;
+  private final ProgressWait wait;
+
+  MemberRemoval(Invocation invocation, SerfClient client, Set<String> serfOnly) {
+    this.invocation = invocation;
+    this.client = client;
+    this.serfOnly = serfOnly;
+    this.wait = new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation));
+  }
+
+  /** Asks all daemons for one absent node, or for all if the name is empty. */
+  Map<String, MembershipReport> reports(String node) {
+    return MembershipReport.collect(wait.reader(SerfReader.of(client)), serfOnly, node, "");
+  }
+
+  void remove(Set<String> names) throws InterruptedException {
+    requireNotRunning(names, client.members());
+    // Serf passes this on to the agents that list a node, even if the local one does not.
+    forceLeave(names, /* prune= */ false);
+    NodeRemovals.announce(client, names);
+    Thread.sleep(SETTLE_TIME.toMillis());
+    awaitForgotten(names);
+    List<Member> members = client.members();
+    requireNotRunning(names, members);
+    forceLeave(
+        members.stream().map(Member::name).filter(names::contains).toList(), /* prune= */ true);
+  }
+
+  private void forceLeave(Collection<String> names, boolean prune) throws InterruptedException {
+    Queue<String> remaining = new ConcurrentLinkedQueue<>(names);
+    AtomicReference<SerfException> failure = new AtomicReference<>();
+    List<Thread> threads = new ArrayList<>();
+    while (threads.size() < Math.min(CONNECTIONS, names.size())) {
+      Thread thread =
+          new Thread(
+              () -> {
+                try (SerfClient own = Factories.client(invocation.settings())) {
+                  for (String name = remaining.poll(); name != null; name = remaining.poll()) {
+                    own.forceLeave(name, prune);
+                  }
+                } catch (SerfException e) {
+                  failure.set(e);
+                }
+              });
+      thread.setDaemon(true);
+      thread.start();
+      threads.add(thread);
+    }
+    for (Thread thread : threads) {
+      thread.join();
+    }
+    // A slow broadcast ends one connection, and the others do its remaining work.
+    SerfException last = failure.get();
+    if (last != null && (!remaining.isEmpty() || names.size() == 1)) {
+      throw last;
+    }
+  }
+
+  private void awaitForgotten(Set<String> names) throws InterruptedException {
+    Set<String> repeated = new HashSet<>();
+    wait.restart();
+    while (true) {
+      Set<String> nodes = new TreeSet<>();
+      Set<String> remembered = new TreeSet<>();
+      reports(names.size() == 1 ? names.iterator().next() : "")
+          .forEach(
+              (node, report) -> {
+                List<String> found = report.absent().stream().filter(names::contains).toList();
+                if (!found.isEmpty()) {
+                  nodes.add(node);
+                  remembered.addAll(found);
+                }
+              });
+      if (nodes.isEmpty()) {
+        return;
+      }
+      // Earlier releases need an event for each node.
+      remembered.stream()
+          .filter(name -> names.size() > 1 && repeated.add(name))
+          .forEach(name -> NodeRemovals.announce(client, name));
+      wait.done(repeated.size() - nodes.size());
+      if (wait.isOver(TIMEOUT)) {
+        throw new FailedException(
+            "cannot remove %s from %s; run this command again, on %s"
+                .formatted(Names.of(remembered), Names.of(nodes), nodes.iterator().next()));
+      }
+      wait.show("waiting for %s to forget %s".formatted(Names.of(nodes), Names.of(remembered)));
+      wait.pause(SETTLE_TIME);
+    }
+  }
+
+  static boolean isRunning(Member member) {
+    return member.status() != MemberStatus.FAILED && member.status() != MemberStatus.LEFT;
+  }
+
+  static void requireNotRunning(Set<String> names, List<Member> members) {
+    for (Member member : members) {
+      if (names.contains(member.name()) && isRunning(member)) {
+        throw new FailedException(
+            "cannot remove %s: it is %s; if it has just failed, wait a few seconds, and otherwise run on that machine: serf-handler leave --yes"
+                .formatted(member.name(), member.status().word()));
+      }
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package io.github.serfhandler.membership;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.Absences;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.MemberSurvey;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
+import io.github.serfhandler.memberlist.RemoteMembers;
+import io.github.serfhandler.memberlist.SerfPing;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the ephemeral nodes that have failed or left some minutes ago. Thread-safe.
+ *
+ * <p>{@link Absences#expired} decides which nodes are due. Every daemon looks for them at a random
+ * moment, and the first one that has a slot in the {@link GossipBudget} removes a node from the
+ * whole cluster. Serf cannot undo the removal of a member that is alive for others. The daemon
+ * therefore first reads the lists of two other members, and pings the node itself.
+ */
+public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
+  /** How long an ephemeral node is remembered. */
+  public static final Duration DELAY = Duration.ofMinutes(5);
+
+  private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
+  private static final int WITNESSES = 2;
+
+  /** A removal is one event and one message of Serf. */
+  private static final int MESSAGES = 2;
+
+  /** How often a daemon looks for expired nodes within the delay, on average. */
+  private static final int CHECKS_PER_DELAY = 60;
+
+  private final MemberSurvey.Memory memory;
+  private final Supplier<SerfClient> clients;
+  private final Supplier<Keyring> keyring;
+  private final GossipBudget budget;
+  private final Duration delay;
+  private final Logger log;
+  private final WorkerThread worker = WorkerThread.shared();
+
+  /** Null while the Serf agent is unavailable. */
+  private volatile @Nullable Snapshot snapshot;
+
+  /** Creates a reaper, whose task starts when an ephemeral node is known. */
+  public EphemeralReaper(
+      MemberSurvey.Memory memory,
+      Supplier<SerfClient> clients,
+      Supplier<Keyring> keyring,
+      GossipBudget budget,
+      Duration delay,
+      Logger log) {
+    this.memory = memory;
+    this.clients = clients;
+    this.keyring = keyring;
+    this.budget = budget;
+    this.delay = delay;
+    this.log = log;
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    snapshot = null;
+  }
+
+  @Override
+  public void read(Snapshot next) {
+    snapshot = next;
+    if (!worker.isStarted()
+        && memory.known().nodes().values().stream().anyMatch(KnownNodes.Known::isEphemeral)) {
+      worker.start("reaper", this::step, log);
+    }
+  }
+
+  private long step() throws InterruptedException {
+    long pause = ThreadLocalRandom.current().nextLong(2 * delay.toNanos() / CHECKS_PER_DELAY);
+    Snapshot current = snapshot;
+    // Serf's probes are late while it is still detecting a partition.
+    List<Node> due = current == null || budget.hasLateProbes() ? List.of() : expire(current);
+    if (current == null || due.isEmpty()) {
+      return pause;
+    }
+    long wait = budget.tryAcquire(Priority.BACKGROUND, MESSAGES);
+    if (wait > 0) {
+      return wait;
+    }
+    // The choice is random, so that nodes which act at the same time remove different members.
+    Node node = due.get(ThreadLocalRandom.current().nextInt(due.size()));
+    try {
+      if (worker.interruptibly(() -> isGone(node, current))) {
+        try (SerfClient client = clients.get()) {
+          NodeRemovals.announce(client, node.name());
+          client.forceLeave(node.name(), /* prune= */ true);
+        }
+      }
+    } catch (IOException | SerfException e) {
+      log.log(Level.DEBUG, "cannot remove " + SafeText.quote(node.name()) + " yet: " + e);
+    }
+    return pause;
+  }
+
+  /** Forgets the expired nodes that Serf does not list, and returns those that it still lists. */
+  private List<Node> expire(Snapshot current) {
+    KnownNodes known = memory.known();
+    Catalog catalog = current.catalog();
+    Set<String> expired =
+        new HashSet<>(
+            new Absences(known)
+                .expired(
+                    System.currentTimeMillis() - delay.toMillis(),
+                    catalog.node(current.self()).filter(Node::isEphemeral).isPresent()));
+    // These nodes may still serve requests, although gossip does not reach them.
+    current.allZones().retained().forEach(one -> expired.remove(one.instance().node()));
+    expired.stream()
+        .filter(name -> catalog.node(name).isEmpty())
+        .forEach(name -> memory.update(nodes -> nodes.without(name)));
+    return catalog.nodes().stream()
+        .filter(
+            node ->
+                switch (node.status()) {
+                  case FAILED -> expired.contains(node.name());
+                  case LEFT ->
+                      expired.contains(node.name())
+                          || (node.isEphemeral() && !known.nodes().containsKey(node.name()));
+                  default -> false;
+                })
+        .toList();
+  }
+
+  /** Returns whether a node is neither running, nor alive for the witnesses. */
+  private boolean isGone(Node node, Snapshot current) throws IOException {
+    Keyring keys = keyring.get();
+    if (SerfPing.overUdp(
+        NameClaim.gossipPort(node.member()), node.name(), keys.primary(), PING_TIMEOUT)) {
+      return false;
+    }
+    List<Member> peers = new ArrayList<>(current.catalog().members());
+    peers.removeIf(one -> one.status() != MemberStatus.ALIVE || one.name().equals(current.self()));
+    Collections.shuffle(peers);
+    peers.subList(Math.min(WITNESSES, peers.size()), peers.size()).clear();
+    // The local agent is last, because a successor may have joined since the snapshot.
+    current.catalog().node(current.self()).map(Node::member).ifPresent(peers::add);
+    for (Member peer : peers) {
+      if (RemoteMembers.read(NameClaim.gossipPort(peer), keys.decoded()).alive().stream()
+          .anyMatch(one -> one.name().equals(node.name()))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}

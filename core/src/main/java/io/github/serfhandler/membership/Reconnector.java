@@ -1,0 +1,195 @@
+package io.github.serfhandler.membership;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.memberlist.SerfPing;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconnects the Serf agent to the members that it lists as failed. Thread-safe.
+ *
+ * <p>Serf tries one random failed member every 30 s, so each member that is gone for good delays
+ * the end of a partition. This class instead tests the ports of 20 members, chiefly those that
+ * failed last, and joins one that responds. Every two seconds, each of the {@code n} connected
+ * daemons does this with the probability {@code 1/n}. The traffic of a side therefore depends
+ * neither on its size nor on the number of dead members.
+ *
+ * <p>A member that was removed while it was cut off can return as "leaving", and would stay so,
+ * because it never heard of its removal. This class repeats the removal, which the member refutes.
+ */
+public final class Reconnector implements SnapshotListener, AutoCloseable {
+  private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  /** The time before a member is tried again, although its port is open. */
+  private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
+
+  /** While gossip is overloaded, a node joins no more often than Serf itself does. */
+  private static final long OVERLOAD_NANOS = Duration.ofSeconds(30).toNanos();
+
+  /** Longer than a member normally needs to leave. */
+  private static final long LEAVE_NANOS = Duration.ofSeconds(4).toNanos();
+
+  private static final int MAX_TRIED = 3;
+
+  private final Supplier<KnownNodes> known;
+  private final Supplier<SerfClient> clients;
+  private final Optional<Supplier<Keyring>> keyring;
+  private final BooleanSupplier isOverloaded;
+  private final Logger log;
+  private final WorkerThread worker = WorkerThread.shared();
+
+  /** Null while the Serf agent is unavailable. */
+  private volatile @Nullable Snapshot snapshot;
+
+  // Confined to the worker thread.
+  private final Map<String, Long> triedAt = new HashMap<>();
+  private final Map<String, Long> leavingSince = new HashMap<>();
+  private long due = System.nanoTime();
+  private long joinedAt = due - OVERLOAD_NANOS;
+
+  /**
+   * Creates a reconnector, whose task starts with the first snapshot.
+   *
+   * @param known supplies the nodes, which must be updated before this listener is called
+   * @param clients opens a new connection, because a join can block one for many seconds
+   * @param keyring the gossip keys; without them, an open port counts as the member's response
+   */
+  public Reconnector(
+      Supplier<KnownNodes> known,
+      Supplier<SerfClient> clients,
+      Optional<Supplier<Keyring>> keyring,
+      BooleanSupplier isOverloaded,
+      Logger log) {
+    this.known = known;
+    this.clients = clients;
+    this.keyring = keyring;
+    this.isOverloaded = isOverloaded;
+    this.log = log;
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    snapshot = null;
+  }
+
+  @Override
+  public void read(Snapshot next) {
+    snapshot = next;
+    if (next.catalog().alive() < next.catalog().nodes().size()) {
+      worker.start("reconnect", this::step, log);
+      worker.signal();
+    }
+  }
+
+  private long step() throws InterruptedException {
+    Snapshot current = snapshot;
+    long now = System.nanoTime();
+    List<String> leaving = current == null ? List.of() : leaving(current);
+    leavingSince.keySet().retainAll(leaving);
+    leaving.forEach(name -> leavingSince.putIfAbsent(name, now));
+    if (current == null || (current.catalog().failed() == 0 && leaving.isEmpty())) {
+      return WorkerThread.NEVER;
+    }
+    if (due - now <= 0) {
+      due = now + INTERVAL_NANOS;
+      triedAt.values().removeIf(time -> now - time > RETRY_NANOS);
+      boolean mayJoin = !isOverloaded.getAsBoolean() || now - joinedAt >= OVERLOAD_NANOS;
+      if (mayJoin && ThreadLocalRandom.current().nextInt(daemons(current)) == 0) {
+        worker.interruptibly(() -> round(now));
+      }
+    }
+    return Math.max(0, due - System.nanoTime());
+  }
+
+  private static List<String> leaving(Snapshot current) {
+    return current.catalog().nodes().stream()
+        .filter(node -> node.status() == MemberStatus.LEAVING)
+        .map(Node::name)
+        .filter(name -> !name.equals(current.self()))
+        .toList();
+  }
+
+  /** Returns the number of alive daemons that share the work, including this one. */
+  private int daemons(Snapshot current) {
+    KnownNodes nodes = known.get();
+    return 1
+        + (int)
+            current.catalog().nodes().stream()
+                .filter(
+                    node -> node.status() == MemberStatus.ALIVE && nodes.hasHandler(node.name()))
+                .count();
+  }
+
+  /** Returns whether a member was joined. */
+  private boolean round(long now) {
+    Map<String, InetSocketAddress> failed = new HashMap<>(known.get().addressesToReconnect());
+    failed.keySet().removeAll(triedAt.keySet());
+    // Probe first, because Serf would wait 10 s for each machine that is switched off.
+    failed.keySet().removeAll(ConnectProbe.failures(failed, TIMEOUT).keySet());
+    List<Map.Entry<String, InetSocketAddress>> open = new ArrayList<>(failed.entrySet());
+    Collections.shuffle(open);
+    leavingSince.entrySet().stream()
+        .filter(one -> now - one.getValue() >= LEAVE_NANOS && !triedAt.containsKey(one.getKey()))
+        .limit(MAX_TRIED)
+        .forEach(one -> send(one.getKey(), client -> client.forceLeave(one.getKey(), false)));
+    return open.stream().limit(MAX_TRIED).anyMatch(one -> join(one.getKey(), one.getValue()));
+  }
+
+  private boolean join(String name, InetSocketAddress member) {
+    triedAt.put(name, System.nanoTime());
+    // The address may belong to another machine by now.
+    if (keyring.isPresent()
+        && !SerfPing.overUdp(member, name, keyring.get().get().primary(), TIMEOUT)) {
+      return false;
+    }
+    joinedAt = System.nanoTime();
+    return send(
+        name,
+        client -> {
+          // Without the replay, Serf would discard the events from the time of the partition.
+          int unused = client.join(List.of(Addresses.text(member)), /* replay= */ true);
+          log.log(Level.INFO, "reconnected to the member at " + Addresses.text(member));
+        });
+  }
+
+  private boolean send(String name, Consumer<SerfClient> command) {
+    triedAt.put(name, System.nanoTime());
+    try (SerfClient client = clients.get()) {
+      command.accept(client);
+      return true;
+    } catch (SerfException e) {
+      // status reports a failed node whose Serf agent runs.
+      log.log(Level.DEBUG, "cannot reconnect to " + SafeText.quote(name) + ": " + e.getMessage());
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}
