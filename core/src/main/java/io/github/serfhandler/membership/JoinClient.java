@@ -5,15 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.sync.MessageCipher;
+import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.membership.JoinEndpoint.Refusal;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.BlockingHttpClient;
 import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.DateTimeException;
@@ -22,11 +28,15 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A new machine's side of a join: exchanges a {@link JoinToken} for the cluster's keys. Immutable.
@@ -51,6 +61,9 @@ public final class JoinClient {
   private static final String NEW_TOKEN = "create a new token on any member: serf-handler invite";
   private static final int MAX_RESPONSE_BYTES = 16 * 1024;
 
+  /** The number of addresses of each DNS name that one attempt tries. */
+  private static final int MAX_ADDRESSES = 16;
+
   /** Longer than a member needs to probe blocked ports. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
@@ -60,7 +73,7 @@ public final class JoinClient {
   /**
    * What a member has handed over.
    *
-   * @param peerPort the peer port of that member
+   * @param peerPort the peer port of that member, or a load balancer in front of it
    * @param namesake the member that already has the requested name, in any state
    */
   public record Handover(
@@ -74,47 +87,138 @@ public final class JoinClient {
   private final JoinToken token;
   private final Clock clock;
   private final Duration lookupTimeout;
+  private final Function<JoinHost, CompletableFuture<List<InetAddress>>> resolver;
+  private final Predicate<InetAddress> isOwn;
 
   public JoinClient(JoinToken token, Clock clock) {
     this(token, clock, LOOKUP_TIMEOUT);
   }
 
   JoinClient(JoinToken token, Clock clock, Duration lookupTimeout) {
+    this(token, clock, lookupTimeout, JoinHost::resolve, JoinClient::isOwn);
+  }
+
+  JoinClient(
+      JoinToken token,
+      Clock clock,
+      Duration lookupTimeout,
+      Function<JoinHost, CompletableFuture<List<InetAddress>>> resolver,
+      Predicate<InetAddress> isOwn) {
     this.lookupTimeout = lookupTimeout;
     this.token = token;
     this.clock = clock;
+    this.resolver = resolver;
+    this.isOwn = isOwn;
+  }
+
+  private static boolean isOwn(InetAddress address) {
+    try {
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (SocketException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /**
-   * Asks the token's members in turn for the keys, until one hands them over.
+   * Asks the current addresses of the token's DNS names and then its members for the keys, until
+   * one hands them over.
    *
    * @param name the node name of this machine
    */
   public Handover requestKeys(String name) throws JoinException, InterruptedException {
+    List<String> reasons = new ArrayList<>();
+    List<InetSocketAddress> all =
+        Stream.concat(resolveHosts(reasons).stream(), token.members().stream()).toList();
     Map<InetSocketAddress, String> unreachable =
         ConnectProbe.failures(
-            token.members().stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
+            all.stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
             PortCheck.TIMEOUT);
     List<JoinException> failures = new ArrayList<>();
-    List<InetSocketAddress> remaining = new ArrayList<>(token.members());
+    List<InetSocketAddress> remaining = new ArrayList<>(all);
     remaining.removeAll(unreachable.keySet());
     while (!remaining.isEmpty()) {
+      InetSocketAddress next = remaining.remove(0);
       try {
-        Handover first = requestKeys(remaining.remove(0), name);
+        Handover first = requestKeys(next, name);
+        if (!token.members().contains(next) && isOwn.test(first.serfPort().getAddress())) {
+          reasons.add("%s leads to this machine itself".formatted(Addresses.text(next)));
+          continue;
+        }
+        List<InetSocketAddress> others =
+            remaining.stream().distinct().limit(JoinToken.MAX_MEMBERS - 1).toList();
         return first.namesake().isPresent()
             ? first
-            : new Handover(
-                first.keyring(), first.member(), first.peerPort(), lookUp(name, remaining));
+            : new Handover(first.keyring(), first.member(), first.peerPort(), lookUp(name, others));
       } catch (JoinException e) {
         failures.add(e);
+        remaining.removeIf(next::equals);
       }
     }
-    // An address may belong to another cluster by now, so a temporary failure takes precedence.
-    throw failures.stream()
-        .filter(JoinException::isTemporary)
-        .findFirst()
-        .or(() -> failures.stream().findFirst())
-        .orElseGet(() -> noMember(unreachable));
+    if (token.hosts().isEmpty()) {
+      // An address may belong to another cluster by now, so a temporary failure takes precedence.
+      throw failures.stream()
+          .filter(JoinException::isTemporary)
+          .findFirst()
+          .or(() -> failures.stream().findFirst())
+          .orElseGet(() -> noMember(all, unreachable));
+    }
+    // A name may lead elsewhere at the next attempt, so only an authentic refusal is final.
+    for (JoinException failure : failures) {
+      if (!failure.isTemporary()) {
+        throw failure;
+      }
+    }
+    JoinException last = failures.isEmpty() ? noMember(all, unreachable) : failures.get(0);
+    if (!failures.isEmpty() && !unreachable.isEmpty()) {
+      reasons.add("cannot connect to " + describe(all, unreachable));
+    }
+    reasons.add(String.valueOf(last.getMessage()));
+    throw new JoinException(String.join("; ", reasons), last.isTemporary());
+  }
+
+  /** Returns the addresses of the DNS names, and adds a reason for each name that has none. */
+  private List<InetSocketAddress> resolveHosts(List<String> reasons) {
+    List<CompletableFuture<List<InetAddress>>> lookups =
+        token.hosts().stream().map(resolver).toList();
+    List<InetSocketAddress> found = new ArrayList<>();
+    for (int i = 0; i < lookups.size(); i++) {
+      JoinHost host = token.hosts().get(i);
+      List<InetAddress> addresses = new ArrayList<>(lookups.get(i).join());
+      // At another port, this machine may be the load balancer.
+      boolean isPeerPort = token.members().stream().anyMatch(one -> one.getPort() == host.port());
+      boolean hasOwn = isPeerPort && addresses.removeIf(isOwn);
+      if (addresses.isEmpty()) {
+        reasons.add(
+            "the token's name %s %s; check its DNS record with: getent ahosts %s"
+                .formatted(
+                    host,
+                    hasOwn ? "resolves only to this machine" : "does not resolve",
+                    host.name()));
+      }
+      Collections.shuffle(addresses); // The next attempt may try those beyond the limit.
+      addresses.stream()
+          .limit(MAX_ADDRESSES)
+          .forEach(address -> found.add(new InetSocketAddress(address, host.port())));
+    }
+    return found;
+  }
+
+  /**
+   * Returns the peer port of the member that has responded, for further requests. A load balancer
+   * could forward them to another member, or to this machine once it has started.
+   */
+  public InetSocketAddress directPort(Handover handover) {
+    if (token.members().contains(handover.peerPort())) {
+      return handover.peerPort();
+    }
+    try {
+      return RemoteMembers.read(handover.serfPort(), handover.keyring().decoded())
+          .find(handover.member().name())
+          .map(PeerFetcher::address)
+          .orElse(handover.peerPort());
+    } catch (IOException e) {
+      return handover.peerPort(); // Serf's attempt to join this member reports the cause.
+    }
   }
 
   /** Asks further members for a namesake, because earlier releases do not tell each other. */
@@ -142,14 +246,18 @@ public final class JoinClient {
     return Optional.empty();
   }
 
-  private JoinException noMember(Map<InetSocketAddress, String> unreachable) {
-    String reasons =
-        token.members().stream()
-            .map(
-                member ->
-                    "%s port %d/tcp (%s)"
-                        .formatted(host(member), member.getPort(), unreachable.get(member)))
-            .collect(Collectors.joining(", "));
+  private static String describe(
+      List<InetSocketAddress> all, Map<InetSocketAddress, String> unreachable) {
+    return all.stream()
+        .distinct()
+        .filter(unreachable::containsKey)
+        .map(one -> "%s port %d/tcp (%s)".formatted(host(one), one.getPort(), unreachable.get(one)))
+        .collect(Collectors.joining(", "));
+  }
+
+  private JoinException noMember(
+      List<InetSocketAddress> all, Map<InetSocketAddress, String> unreachable) {
+    String reasons = describe(all, unreachable);
     return clock.instant().isAfter(token.expiry())
         ? new JoinException(
             "the token expired at %s by this machine's clock, and no member responds at %s; %s"
@@ -252,7 +360,7 @@ public final class JoinClient {
     } catch (JsonException | IllegalArgumentException | DateTimeException e) {
       throw new JoinException(
           "invalid response from %s: %s; %s".formatted(host(member), e.getMessage(), NEW_TOKEN),
-          /* isTemporary= */ false);
+          /* isTemporary= */ !token.hosts().isEmpty());
     }
   }
 
@@ -271,7 +379,7 @@ public final class JoinClient {
         throw new JoinException(
             "the member at %s rejected the token: it is for another cluster, or the keys have been rotated since it was created; %s"
                 .formatted(host(member), NEW_TOKEN),
-            /* isTemporary= */ false);
+            /* isTemporary= */ !token.hosts().isEmpty());
       }
       throw new JoinException(
           e.isRateLimited

@@ -31,7 +31,8 @@ import java.util.zip.CRC32;
  * <p>No node stores tokens. The key of a token is an HMAC of its header, which is the cluster ID
  * and the expiry, under the gossip key. A member that receives the header can thus compute the same
  * key, until the gossip key is rotated. The text form is {@value #PREFIX} followed by the Base64url
- * of the header, the key, the members, the products and a CRC-32 that detects typing errors.
+ * of the header, the key, the members, the products, any DNS names, and a CRC-32 that detects
+ * typing errors. Earlier releases ignore the bytes after the products.
  */
 public final class JoinToken {
   /** The start of every token, which includes the version of the format. */
@@ -39,6 +40,9 @@ public final class JoinToken {
 
   /** The maximum number of members in a token. */
   public static final int MAX_MEMBERS = 5;
+
+  /** The maximum number of DNS names in a token. */
+  public static final int MAX_HOSTS = 3;
 
   static final int HEADER_BYTES = 2 * Long.BYTES;
 
@@ -54,18 +58,21 @@ public final class JoinToken {
   private final byte[] key;
   private final List<InetSocketAddress> members;
   private final List<String> products;
+  private final List<JoinHost> hosts;
 
   private JoinToken(
       long clusterId,
       Instant expiry,
       byte[] key,
       List<InetSocketAddress> members,
-      List<String> products) {
+      List<String> products,
+      List<JoinHost> hosts) {
     this.clusterId = clusterId;
     this.expiry = expiry;
     this.key = key;
     this.members = List.copyOf(members);
     this.products = List.copyOf(products);
+    this.hosts = hosts.stream().limit(MAX_HOSTS).toList();
   }
 
   /**
@@ -85,7 +92,13 @@ public final class JoinToken {
         Instant.ofEpochSecond(expiry.getEpochSecond()),
         key(keyring.primary(), header(clusterId, expiry)),
         members.stream().limit(MAX_MEMBERS).toList(),
-        products);
+        products,
+        List.of());
+  }
+
+  /** Returns a copy with DNS names; only the first {@value #MAX_HOSTS} are used. */
+  public JoinToken withHosts(List<JoinHost> names) {
+    return new JoinToken(clusterId, expiry, key, members, products, names);
   }
 
   /**
@@ -138,7 +151,11 @@ public final class JoinToken {
     }
     List<String> products = NameRules.parts(in.readUTF());
     products.forEach(product -> NameRules.requireLegal("product", product));
-    return new JoinToken(clusterId, expiry, key, members, products);
+    List<JoinHost> hosts = new ArrayList<>();
+    for (int count = in.read(); count > 0; count--) {
+      hosts.add(JoinHost.parse(in.readUTF()));
+    }
+    return new JoinToken(clusterId, expiry, key, members, products, hosts);
   }
 
   /** Returns the text form, which is a secret. */
@@ -155,6 +172,12 @@ public final class JoinToken {
         out.writeShort(member.getPort());
       }
       out.writeUTF(String.join(":", products));
+      if (!hosts.isEmpty()) {
+        out.writeByte(hosts.size());
+        for (JoinHost host : hosts) {
+          out.writeUTF(host.toString());
+        }
+      }
       out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -184,6 +207,10 @@ public final class JoinToken {
 
   public List<String> products() {
     return products;
+  }
+
+  public List<JoinHost> hosts() {
+    return hosts;
   }
 
   /** Returns whether this token was issued with one of the keys of a keyring. */

@@ -26,7 +26,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.assertj.core.api.ThrowableAssertAlternative;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +59,7 @@ class JoinProtocolTest {
               new InetSocketAddress(LOOPBACK, 0), Optional.empty(), JoinEndpoint.MAX_BYTES),
           LOG);
 
+  private List<InetAddress> dns = List.of();
   private volatile byte[] lastRequest = {};
   private volatile byte[] lastResponse = {};
 
@@ -160,6 +163,66 @@ class JoinProtocolTest {
     byte[] sealed = Arrays.copyOfRange(lastRequest, JoinToken.HEADER_BYTES, lastRequest.length);
     byte[] content = Objects.requireNonNull(token.cipher().openReply(lastResponse, sealed));
     assertThat(new String(content, UTF_8)).contains("keyring").doesNotContain(issuer.keys().get(0));
+  }
+
+  /** Returns a client whose token has a name at the server's port, with the records in dns. */
+  private JoinClient clientWithName(InetSocketAddress member, Predicate<InetAddress> isOwn) {
+    return new JoinClient(
+        token(member).withHosts(List.of(new JoinHost("serf.test", server.address().getPort()))),
+        Clock.fixed(clock.instant(), clock.getZone()),
+        Duration.ofMinutes(5),
+        host -> CompletableFuture.completedFuture(dns),
+        isOwn);
+  }
+
+  private InetSocketAddress gone() {
+    return new InetSocketAddress("127.0.0.2", server.address().getPort());
+  }
+
+  @Test
+  void resolvesTheNameAtEachAttemptAndTriesAllItsAddresses() throws Exception {
+    JoinClient client = clientWithName(gone(), address -> false);
+    assertRefused(client)
+        .withMessageContainingAll("serf.test", "does not resolve", "127.0.0.2")
+        .matches(JoinException::isTemporary);
+    dns = List.of(InetAddress.getByName("127.0.0.3"), LOOPBACK);
+    assertThat(client.requestKeys("new").keyring()).isEqualTo(issuer);
+  }
+
+  @Test
+  void usesTheMembersIfTheNameDoesNotResolve() throws Exception {
+    assertThat(clientWithName(server.address(), address -> false).requestKeys("new").keyring())
+        .isEqualTo(issuer);
+  }
+
+  @Test
+  void doesNotJoinItselfThroughANameOrALoadBalancer() {
+    dns = List.of(LOOPBACK);
+    assertRefused(clientWithName(gone(), LOOPBACK::equals))
+        .withMessageContaining("resolves only to this machine");
+    assertThat(lastRequest).isEmpty();
+
+    InetAddress own = gone().getAddress();
+    endpoint.members("new", List.of(new Member("new", own, 7946, Map.of(), MemberStatus.ALIVE)));
+    assertRefused(clientWithName(gone(), own::equals))
+        .withMessageContaining("leads to this machine itself")
+        .matches(JoinException::isTemporary);
+  }
+
+  @Test
+  void keepsTryingIfAnAddressBelongsToAnotherCluster() {
+    current = Keyring.generate();
+    assertRefused(clientWithName(server.address(), address -> false))
+        .withMessageContainingAll("does not resolve", "another cluster")
+        .matches(JoinException::isTemporary);
+  }
+
+  @Test
+  void stopsAtAnAuthenticRefusalBehindAName() {
+    dns = List.of(LOOPBACK);
+    JoinClient client = clientWithName(gone(), address -> false);
+    clock.advance(Duration.ofHours(2));
+    assertRefused(client).withMessageContaining("expired").matches(e -> !e.isTemporary());
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.net.InetSocketAddress;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -91,5 +92,39 @@ class JoinTokenTest {
         IntStream.range(1, 300).mapToObj(port -> new InetSocketAddress("10.0.0.1", port)).toList();
     String text = JoinToken.issue(KEYRING, 1, EXPIRY, many, List.of()).text();
     assertThat(JoinToken.parse(text).members()).isEqualTo(many.subList(0, 5));
+  }
+
+  @Test
+  void appendsDnsNamesWhereEarlierReleasesIgnoreThem() {
+    List<JoinHost> hosts = List.of(JoinHost.parse("serf.example."), JoinHost.parse("lb:443"));
+    JoinToken named = JoinToken.parse(token.withHosts(hosts).text());
+    assertThat(named.hosts())
+        .containsExactly(new JoinHost("serf.example.", 7947), new JoinHost("lb", 443));
+    assertThat(content(named)).startsWith(content(token));
+  }
+
+  /** Returns the bytes before the checksum. */
+  private static byte[] content(JoinToken token) {
+    byte[] bytes = Base64.getUrlDecoder().decode(token.text().substring(JoinToken.PREFIX.length()));
+    return Arrays.copyOf(bytes, bytes.length - Integer.BYTES);
+  }
+
+  @Test
+  void rejectsInvalidDnsNames() {
+    for (String text :
+        List.of(
+            "",
+            "a b",
+            "a..b",
+            "-a",
+            "a:",
+            "a:0",
+            "a:65536",
+            "http://a",
+            "::1",
+            "a".repeat(64),
+            "a.".repeat(128))) {
+      assertThatIllegalArgumentException().as(text).isThrownBy(() -> JoinHost.parse(text));
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.setup.SystemFile.Access;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ public final class NodeFiles {
 
   public static final int SERF_PORT = 7946;
 
-  static final int PEER_PORT = 7947;
+  static final int PEER_PORT = JoinHost.DEFAULT_PORT;
   static final String CONF_DIR = "/var/lib/serf-handler";
   static final String RPC_KEY = "/etc/serf-handler/rpc.key";
   static final String DROP_IN = SETTINGS + ".d/cluster.yml";

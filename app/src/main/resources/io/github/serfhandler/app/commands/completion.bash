@@ -46,6 +46,7 @@ _serf_handler() {
 |join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
 ||help|;invite;
 |invite|;--ttl=;
+|invite|;--host=;
 |invite|rotate-keys|agent|doctor|;--keyring-file=;FILE
 ||help|;leave;
 |leave|;--yes;

@@ -39,6 +39,7 @@ complete -c serf-handler -n '__serf_handler_typed "join" "invite" "remove" "rota
 complete -c serf-handler -n '__serf_handler_typed "join" "invite" "remove" "rotate-keys" "agent" "event" "members" "render" "run" "once" "etcd" "status" "services" "nodes" "checks" "why" "history" "tags add" "tags remove" "tags list" "drain" "undrain" "config publish" "config set" "config edit" "config get" "config list" "config status" "config history" "config diff" "config rollback" "config delete" "config restore" "config export" "config import" "config keygen" "watch etcd" "watch dir" "watch store" "haproxy setup" "dns setup" "ui" "doctor"' -l log-level -x -a 'error warn info debug' -d 'minimum level of log messages (default info)'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a invite -d 'prints the command with which another machine joins'
 complete -c serf-handler -n '__serf_handler_typed "invite"' -l ttl -x -d 'how long the token is valid (default 24h)'
+complete -c serf-handler -n '__serf_handler_typed "invite"' -l host -x -d 'DNS name of members or of their load balancer; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "invite" "rotate-keys" "agent" "doctor"' -l keyring-file -r -F -d 'keyring of the Serf agent; written by init and join'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a leave -d 'drains this machine and takes it out of the cluster'
 complete -c serf-handler -n '__serf_handler_typed "leave"' -l yes -d 'confirm that this machine is to leave the cluster'

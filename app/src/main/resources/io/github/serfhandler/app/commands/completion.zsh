@@ -56,6 +56,8 @@ _serf-handler() {
     choices+=('invite:prints the command with which another machine joins')
   [[ $command == ('invite') ]] &&
     flags+=('*--ttl=[how long the token is valid (default 24h)]:DURATION:()')
+  [[ $command == ('invite') ]] &&
+    flags+=('*--host=[DNS name of members or of their load balancer; may be repeated]:NAME\[\:PORT\]:()')
   [[ $command == ('invite'|'rotate-keys'|'agent'|'doctor') ]] &&
     flags+=('*--keyring-file=[keyring of the Serf agent; written by init and join]:FILE:_files')
   [[ $command == (''|'help') ]] &&

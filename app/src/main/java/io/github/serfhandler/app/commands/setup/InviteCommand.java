@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
@@ -17,6 +18,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.sync.PeerFetcher;
+import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.KeyringFile;
@@ -38,16 +40,24 @@ public final class InviteCommand {
       Setting.option(
           "--ttl", ValueTypes.duration("1s", "8760h"), "24h", "how long the token is valid");
 
+  private static final Setting<List<String>> HOST =
+      Setting.option(
+          "--host",
+          ValueTypes.texts("NAME[:PORT]", ","),
+          null,
+          "DNS name of members or of their load balancer; may be repeated");
+
   private InviteCommand() {}
 
   public static Command command() {
     return new Command(
             "invite", "prints the command with which another machine joins", InviteCommand::run)
-        .options(TTL)
+        .options(TTL, HOST)
         .settings("rpc keyring_file");
   }
 
   private static int run(Invocation invocation) throws IOException {
+    List<JoinHost> hosts = hosts(invocation);
     Path keyringFile = keyringFile(invocation.settings(), "create a token");
     Keyring keyring = KeyringFile.open(keyringFile).current();
     Path setupFile = keyringFile.resolveSibling(NodeSetup.FILE);
@@ -59,14 +69,34 @@ public final class InviteCommand {
                         "cannot create a token: %s is missing; run this command on another node"
                             .formatted(setupFile)));
     try (SerfClient client = Factories.client(invocation.settings())) {
-      JoinToken token = issue(client, keyring, setup.clusterId(), invocation.value(TTL));
+      JoinToken token =
+          issue(client, keyring, setup.clusterId(), invocation.value(TTL)).withHosts(hosts);
       invocation.print(joinCommand(token));
       invocation.out().flush();
       invocation.note(validity(token));
       // Only a warning, because a clone can rename itself with its own token.
       exclusion(invocation.settings(), client).ifPresent(invocation::warn);
     }
+    for (JoinHost host : hosts) {
+      if (host.resolve().join().isEmpty()) {
+        invocation.warn(
+            "%s does not resolve on this machine; make sure that it does on the machines that join"
+                .formatted(host.name()));
+      }
+    }
     return ExitStatus.DONE;
+  }
+
+  private static List<JoinHost> hosts(Invocation invocation) {
+    Optional<List<String>> given = invocation.given(HOST);
+    if (given.filter(all -> all.isEmpty() || all.size() > JoinToken.MAX_HOSTS).isPresent()) {
+      throw new UsageException("--host: give 1 to %d names".formatted(JoinToken.MAX_HOSTS));
+    }
+    try {
+      return given.orElse(List.of()).stream().map(JoinHost::parse).toList();
+    } catch (IllegalArgumentException e) {
+      throw new UsageException("--host: " + e.getMessage());
+    }
   }
 
   /** Returns the path of the keyring, and fails if {@code init} or {@code join} did not set it. */

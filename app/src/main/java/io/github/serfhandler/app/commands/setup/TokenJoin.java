@@ -27,6 +27,7 @@ import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.Security;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +71,9 @@ final class TokenJoin {
   }
 
   void run() throws IOException, InterruptedException {
+    // Otherwise most retries would get the result of an earlier DNS lookup from Java's cache.
+    Security.setProperty("networkaddress.cache.ttl", "0");
+    Security.setProperty("networkaddress.cache.negative.ttl", "0");
     requireNoOtherCluster();
     List<String> products = options.products().orElse(token.products());
     if (products.isEmpty()) {
@@ -221,8 +225,9 @@ final class TokenJoin {
             .self()
             .orElseThrow(() -> new FailedException("the Serf agent has stopped again"));
     InetSocketAddress serf = NameClaim.gossipPort(self);
+    InetSocketAddress peerPort = client.directPort(handover);
     MemberChecks.requireOpen(
-        retry(() -> client.blockedFrom(handover.peerPort(), serf, MemberChecks.peerPort(self))),
+        retry(() -> client.blockedFrom(peerPort, serf, MemberChecks.peerPort(self))),
         handover.member().name() + " cannot reach this machine",
         serf);
     new MemberChecks(node, handover.keyring()).join(handover.serfPort());
