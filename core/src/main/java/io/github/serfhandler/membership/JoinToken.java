@@ -33,6 +33,9 @@ import java.util.zip.CRC32;
  * key, until the gossip key is rotated. The text form is {@value #PREFIX} followed by the Base64url
  * of the header, the key, the members, the products, any DNS names, and a CRC-32 that detects
  * typing errors. Earlier releases ignore the bytes after the products.
+ *
+ * <p>Earlier releases must not join without enforcing a {@link SigningPolicy}. It therefore
+ * precedes the members, after a zero byte that those releases reject as the number of members.
  */
 public final class JoinToken {
   /** The start of every token, which includes the version of the format. */
@@ -59,6 +62,7 @@ public final class JoinToken {
   private final List<InetSocketAddress> members;
   private final List<String> products;
   private final List<JoinHost> hosts;
+  private final Optional<SigningPolicy> signing;
 
   private JoinToken(
       long clusterId,
@@ -66,13 +70,15 @@ public final class JoinToken {
       byte[] key,
       List<InetSocketAddress> members,
       List<String> products,
-      List<JoinHost> hosts) {
+      List<JoinHost> hosts,
+      Optional<SigningPolicy> signing) {
     this.clusterId = clusterId;
     this.expiry = expiry;
     this.key = key;
     this.members = List.copyOf(members);
     this.products = List.copyOf(products);
     this.hosts = hosts.stream().limit(MAX_HOSTS).toList();
+    this.signing = signing;
   }
 
   /**
@@ -93,12 +99,18 @@ public final class JoinToken {
         key(keyring.primary(), header(clusterId, expiry)),
         members.stream().limit(MAX_MEMBERS).toList(),
         products,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   /** Returns a copy with DNS names; only the first {@value #MAX_HOSTS} are used. */
   public JoinToken withHosts(List<JoinHost> names) {
-    return new JoinToken(clusterId, expiry, key, members, products, names);
+    return new JoinToken(clusterId, expiry, key, members, products, names, signing);
+  }
+
+  /** Returns a copy that makes a machine enforce a policy. */
+  public JoinToken withSigning(Optional<SigningPolicy> policy) {
+    return new JoinToken(clusterId, expiry, key, members, products, hosts, policy);
   }
 
   /**
@@ -141,8 +153,14 @@ public final class JoinToken {
     long clusterId = in.readLong();
     Instant expiry = Instant.ofEpochSecond(in.readLong());
     byte[] key = in.readNBytes(KEY_BYTES);
+    Optional<SigningPolicy> signing = Optional.empty();
+    int memberCount = in.readUnsignedByte();
+    if (memberCount == 0) {
+      signing = Optional.of(SigningPolicy.parse(in.readUTF(), in.readUTF()));
+      memberCount = in.readUnsignedByte();
+    }
     List<InetSocketAddress> members = new ArrayList<>();
-    for (int count = in.readUnsignedByte(); count > 0; count--) {
+    for (int count = memberCount; count > 0; count--) {
       InetAddress address = InetAddress.getByAddress(in.readNBytes(in.readUnsignedByte()));
       members.add(new InetSocketAddress(address, in.readUnsignedShort()));
     }
@@ -155,7 +173,7 @@ public final class JoinToken {
     for (int count = in.read(); count > 0; count--) {
       hosts.add(JoinHost.parse(in.readUTF()));
     }
-    return new JoinToken(clusterId, expiry, key, members, products, hosts);
+    return new JoinToken(clusterId, expiry, key, members, products, hosts, signing);
   }
 
   /** Returns the text form, which is a secret. */
@@ -164,6 +182,11 @@ public final class JoinToken {
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.write(header());
       out.write(key);
+      if (signing.isPresent()) {
+        out.writeByte(0);
+        out.writeUTF(signing.get().keysText());
+        out.writeUTF(signing.get().clusterName());
+      }
       out.writeByte(members.size());
       for (InetSocketAddress member : members) {
         byte[] address = member.getAddress().getAddress();
@@ -211,6 +234,10 @@ public final class JoinToken {
 
   public List<JoinHost> hosts() {
     return hosts;
+  }
+
+  public Optional<SigningPolicy> signing() {
+    return signing;
   }
 
   /** Returns whether this token was issued with one of the keys of a keyring. */

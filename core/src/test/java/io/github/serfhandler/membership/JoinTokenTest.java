@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.github.serfhandler.config.publish.SigningKey;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -126,5 +128,19 @@ class JoinTokenTest {
             "a.".repeat(128))) {
       assertThatIllegalArgumentException().as(text).isThrownBy(() -> JoinHost.parse(text));
     }
+  }
+
+  @Test
+  void carriesASigningPolicyInAFormThatEarlierReleasesReject() {
+    Optional<SigningPolicy> policy =
+        Optional.of(new SigningPolicy(List.of(SigningKey.generate("ops").publicKey()), "prod"));
+    List<JoinHost> hosts = List.of(JoinHost.parse("lb"));
+    JoinToken read = JoinToken.parse(token.withSigning(policy).withHosts(hosts).text());
+    assertThat(read.signing()).isEqualTo(policy);
+    assertThat(read.members()).isEqualTo(MEMBERS);
+    assertThat(read.hosts()).isEqualTo(hosts);
+    // Earlier releases read the number of members here, and require at least one.
+    assertThat(content(read)[32]).isZero();
+    assertThat(content(token)[32]).isEqualTo((byte) MEMBERS.size());
   }
 }

@@ -1,8 +1,10 @@
 package io.github.serfhandler.app.setup;
 
+import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.setup.SystemFile.Access;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.membership.JoinHost;
+import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -156,7 +158,12 @@ public final class NodeFiles {
             .formatted(MARK, socket.groupId()));
   }
 
-  static SystemFile dropIn() {
+  /** Returns whether a value comes from the drop-in that {@code init} and {@code join} write. */
+  public static boolean isDropIn(Origin origin) {
+    return origin.location().contains(DROP_IN + ":");
+  }
+
+  static SystemFile dropIn(NodeSetup setup) {
     return SystemFile.of(
         DROP_IN,
         """
@@ -168,6 +175,12 @@ public final class NodeFiles {
         keyring_file: %s
         peer.listen: 0.0.0.0:%d
         """
-            .formatted(MARK, SETTINGS, CONF_DIR, RPC_KEY, KEYRING, PEER_PORT));
+                .formatted(MARK, SETTINGS, CONF_DIR, RPC_KEY, KEYRING, PEER_PORT)
+            + setup.signing().map(NodeFiles::settings).orElse(""));
+  }
+
+  private static String settings(SigningPolicy policy) {
+    return "config.trusted: ['%s']\nconfig.fleet: '%s'\n"
+        .formatted(policy.keysText().replace(",", "', '"), policy.clusterName().replace("'", "''"));
   }
 }

@@ -196,7 +196,7 @@ public final class NodeInstaller {
     if (!machine.isContainer()) {
       isSerfChanged |= transaction.write(NodeFiles.serfUnit(serfProgram()));
     }
-    isDaemonChanged |= transaction.write(NodeFiles.dropIn());
+    isDaemonChanged |= transaction.write(NodeFiles.dropIn(setup));
     if (docker.isPresent()) {
       isDaemonChanged |= transaction.write(NodeFiles.dockerUnitDropIn(docker.get()));
       isDaemonChanged |= transaction.write(NodeFiles.dockerDropIn(docker.get()));

@@ -1,16 +1,23 @@
 package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.SigningPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The choices with which {@code init} or {@code join} set up this machine. They are saved beside
@@ -22,6 +29,7 @@ import java.util.Optional;
  * @param name the node name; empty for the host name
  * @param zone the value of the Serf tag {@code zone}; empty for none
  * @param isEphemeral whether the machine is replaced instead of repaired
+ * @param signing the signatures that configuration needs; empty if only the settings decide
  */
 public record NodeSetup(
     long clusterId,
@@ -30,7 +38,8 @@ public record NodeSetup(
     String name,
     List<String> products,
     String zone,
-    boolean isEphemeral) {
+    boolean isEphemeral,
+    Optional<SigningPolicy> signing) {
   /** The name of the file. */
   public static final String FILE = "cluster.json";
 
@@ -49,7 +58,11 @@ public record NodeSetup(
               json.required("name").asText(),
               NameRules.parts(json.required("products").asText()),
               json.member("zone").map(JsonValue::asText).orElse(""),
-              json.member("ephemeral").map(JsonValue::asBoolean).orElse(false)));
+              json.member("ephemeral").map(JsonValue::asBoolean).orElse(false),
+              json.member("trusted")
+                  .map(
+                      keys ->
+                          SigningPolicy.parse(keys.asText(), json.required("fleet").asText()))));
     } catch (JsonException | IllegalArgumentException e) {
       throw new FailedException(
           "%s is damaged: %s; delete it, and run serf-handler join with a new token"
@@ -59,7 +72,32 @@ public record NodeSetup(
   }
 
   NodeSetup with(AddressChoice choice) {
-    return new NodeSetup(clusterId, isFounder, choice, name, products, zone, isEphemeral);
+    return new NodeSetup(clusterId, isFounder, choice, name, products, zone, isEphemeral, signing);
+  }
+
+  /** Describes a setting that overrides the signing policy in the drop-in; empty if none does. */
+  public Optional<String> signingConflict(Settings settings) {
+    if (signing.isEmpty()) {
+      return Optional.empty();
+    }
+    boolean hasSameKeys =
+        Set.copyOf(settings.value(SettingsTable.CONFIG_TRUSTED))
+            .equals(Set.copyOf(signing.get().keys()));
+    boolean hasSameName =
+        settings.text(SettingsTable.CONFIG_FLEET).equals(signing.get().clusterName());
+    return Stream.<Setting<?>>of(SettingsTable.CONFIG_TRUSTED, SettingsTable.CONFIG_FLEET)
+        .filter(one -> !(one.equals(SettingsTable.CONFIG_TRUSTED) ? hasSameKeys : hasSameName))
+        .filter(one -> settings.origin(one).source() != Origin.Source.DEFAULT)
+        .filter(one -> !NodeFiles.isDropIn(settings.origin(one)))
+        .findFirst()
+        .map(
+            one ->
+                "%s: %s conflicts with the cluster's signing keys %s and its name %s; remove the setting, and change the keys only with --trust"
+                    .formatted(
+                        settings.origin(one),
+                        one,
+                        signing.get().keys(),
+                        signing.get().clusterName()));
   }
 
   String json() {
@@ -76,6 +114,7 @@ public record NodeSetup(
     if (isEphemeral) {
       json.put("ephemeral", true);
     }
+    signing.ifPresent(one -> json.put("trusted", one.keysText()).put("fleet", one.clusterName()));
     return json.build().indented() + "\n";
   }
 }

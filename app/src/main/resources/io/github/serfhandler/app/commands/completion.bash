@@ -30,6 +30,7 @@ _serf_handler() {
 |init|join|;--advertise=;
 |init|join|;--name=;
 |init|join|;--zone=;
+|init|join|;--trust=;
 |init|join|;--docker;
 |init|join|;--dry-run;
 |init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;

@@ -23,6 +23,7 @@ complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l product -x -
 complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l advertise -x -d 'IP address or network interface for cluster traffic'
 complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l name -x -d 'node name (default: the host name)'
 complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l zone -x -d 'zone of this node, such as its site; an empty value removes it'
+complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l trust -x -d 'accept only configuration signed with this key; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l docker -d 'discover containers; gives the service root-equivalent access'
 complete -c serf-handler -n '__serf_handler_typed "init" "join"' -l dry-run -d 'show the changes without making them'
 complete -c serf-handler -n '__serf_handler_typed "init" "join" "invite" "leave" "remove" "rotate-keys" "prepare-serf" "agent" "event" "members" "render" "run" "once" "etcd" "status" "services" "nodes" "checks" "why" "history" "tags add" "tags remove" "tags list" "drain" "undrain" "config publish" "config set" "config edit" "config get" "config list" "config status" "config history" "config diff" "config rollback" "config delete" "config restore" "config export" "config import" "config keygen" "watch etcd" "watch dir" "watch store" "haproxy setup" "dns setup" "ui" "doctor" "completion"' -l help -d 'shows the options, with examples'

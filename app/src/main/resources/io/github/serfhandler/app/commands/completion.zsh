@@ -25,6 +25,8 @@ _serf-handler() {
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--zone=[zone of this node, such as its site; an empty value removes it]:NAME:()')
   [[ $command == ('init'|'join') ]] &&
+    flags+=('*--trust=[accept only configuration signed with this key; may be repeated]:KEY:()')
+  [[ $command == ('init'|'join') ]] &&
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--dry-run[show the changes without making them]')

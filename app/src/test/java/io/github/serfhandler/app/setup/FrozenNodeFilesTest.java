@@ -86,7 +86,8 @@ class FrozenNodeFilesTest {
                 "",
                 List.of("shop", "blog"),
                 isFifth ? "" : "berlin",
-                /* isEphemeral= */ false));
+                /* isEphemeral= */ false,
+                Optional.empty()));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
         .contains(Path.of("/run/docker.sock"));
@@ -110,7 +111,8 @@ class FrozenNodeFilesTest {
                 "second",
                 List.of("shop"),
                 isFifth ? "" : "paris",
-                /* isEphemeral= */ false));
+                /* isEphemeral= */ false,
+                Optional.empty()));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 
@@ -260,7 +262,7 @@ class FrozenNodeFilesTest {
         NodeFiles.keyring(node.keyring().orElseThrow().json()),
         NodeFiles.rpcKey(rpcKey),
         NodeFiles.serfConfig(setup, rpcKey),
-        NodeFiles.dropIn(),
+        NodeFiles.dropIn(setup),
         NodeFiles.serfUnit(Path.of("/usr/bin/serf")));
   }
 

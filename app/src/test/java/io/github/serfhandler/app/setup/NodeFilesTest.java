@@ -2,17 +2,28 @@ package io.github.serfhandler.app.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.SigningPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeFilesTest {
+  private static final SigningPolicy POLICY =
+      new SigningPolicy(
+          List.of(SigningKey.generate("ops").publicKey(), SigningKey.generate("ci").publicKey()),
+          "it's: #1");
   private static final NodeSetup SETUP =
       new NodeSetup(
           1,
@@ -21,7 +32,8 @@ class NodeFilesTest {
           "",
           List.of("shop"),
           "fra",
-          /* isEphemeral= */ true);
+          /* isEphemeral= */ true,
+          Optional.of(POLICY));
 
   @Test
   void savesTheChoicesForTheNextCommand(@TempDir Path folder) throws IOException {
@@ -51,5 +63,28 @@ class NodeFilesTest {
     JsonValue config = JsonValue.parse(NodeFiles.serfConfig(SETUP, "key").content());
     assertThat(config.required("tags").required("zone").asText()).isEqualTo("fra");
     assertThat(config.required("tags").required("ephemeral").asText()).isEqualTo("true");
+  }
+
+  @Test
+  void theDropInEnforcesTheSigningPolicyUnlessTheSettingsOverrideIt(@TempDir Path root)
+      throws IOException {
+    Path dropIn = root.resolve(NodeFiles.DROP_IN.substring(1));
+    Files.createDirectories(dropIn.resolveSibling("."));
+    Files.writeString(dropIn, NodeFiles.dropIn(SETUP).content());
+    Settings settings = load(root, "# Empty.");
+    assertThat(settings.value(SettingsTable.CONFIG_TRUSTED)).isEqualTo(POLICY.keys());
+    assertThat(settings.value(SettingsTable.CONFIG_FLEET)).isEqualTo(POLICY.clusterName());
+    assertThat(SETUP.signingConflict(settings)).isEmpty();
+    assertThat(SETUP.signingConflict(load(root, "config.fleet: \"it's: #1\""))).isEmpty();
+    assertThat(SETUP.signingConflict(load(root, "config.trusted: []")).orElseThrow())
+        .contains("serf-handler.yml:1: config.trusted");
+    assertThat(SETUP.signingConflict(load(root, "config.fleet: other")).orElseThrow())
+        .contains("serf-handler.yml:1: config.fleet");
+  }
+
+  private static Settings load(Path root, String text) throws IOException {
+    Path file = Files.writeString(root.resolve(NodeFiles.SETTINGS.substring(1)), text);
+    return SettingsLoader.load(
+        Map.of(), Map.of(), file, List.of(), /* acceptsInsecureFile= */ false);
   }
 }

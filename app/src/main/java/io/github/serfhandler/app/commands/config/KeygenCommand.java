@@ -65,7 +65,9 @@ final class KeygenCommand {
     invocation.print(pair.publicKey().text());
     invocation.note("The private key is in " + file + ": keep it secret, and a copy of it safe");
     invocation.note(
-        "On every node, add the printed line to config.trusted and run: systemctl reload serf-handler");
+        "Pass the printed line to serf-handler init --trust, or on each existing member to serf-handler join --trust");
+    invocation.note(
+        "If you configured Serf yourself, add it to config.trusted on every node and run: systemctl reload serf-handler");
     invocation.note(
         "Then publish with: serf-handler config publish --signing-key=" + file + " ...");
     return ExitStatus.DONE;

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
@@ -15,6 +16,7 @@ import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +42,7 @@ public final class InitCommand {
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
             SetupOptions.ZONE,
+            SetupOptions.TRUST,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN);
   }
@@ -62,6 +65,9 @@ public final class InitCommand {
                         "--product is missing; a product is a namespace for services, for example: serf-handler init --product shop"));
     String name = node.nameToSave(options.name());
     String zone = options.zone();
+    long clusterId =
+        node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
+    Optional<SigningPolicy> signing = options.signing(clusterId, Optional.empty(), node.settings());
     node.requireUsable();
     Optional<DockerSocket> docker = options.docker(node);
     Keyring keyring = keyring(node, machine);
@@ -72,8 +78,6 @@ public final class InitCommand {
             : options
                 .advertise(interfaces, node.settings())
                 .orElseGet(() -> AddressChoice.only(interfaces));
-    long clusterId =
-        node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
     NodeSetup setup =
         new NodeSetup(
             clusterId,
@@ -82,8 +86,10 @@ public final class InitCommand {
             name,
             products,
             zone,
-            options.isEphemeral());
-    if (new NodeChange(machine, node, options, docker).apply(setup, keyring, Optional.empty())) {
+            options.isEphemeral(),
+            signing);
+    NodeChange change = new NodeChange(machine, node, options, docker);
+    if (change.apply(setup, keyring, Optional.empty())) {
       invocation.print("");
       invocation.print(
           "The cluster is running. This node is %s at %s, in %s."
@@ -91,6 +97,11 @@ public final class InitCommand {
                   node.nodeName(name),
                   Addresses.text(advertise.address().ip()),
                   SetupOptions.describe(setup)));
+      change.printSigning(setup);
+      if (signing.isEmpty() && node.settings().value(SettingsTable.CONFIG_TRUSTED).isEmpty()) {
+        invocation.print(
+            "Any member can publish configuration; to require signatures, run init again with --trust KEY.");
+      }
       if (!node.isMember() && node.lastSetup().isPresent()) {
         invocation.print("Any configuration that it stored in its previous cluster was kept.");
       }
@@ -122,8 +133,7 @@ public final class InitCommand {
       Invocation invocation, NodeInstaller node, NodeSetup setup, Keyring keyring) {
     try (SerfClient client = node.inspector().client()) {
       JoinToken token =
-          InviteCommand.issue(
-              client, keyring, setup.clusterId(), invocation.value(InviteCommand.TTL));
+          InviteCommand.issue(client, keyring, setup, invocation.value(InviteCommand.TTL));
       invocation.print("To add a machine, install the package there and run this command as root:");
       invocation.print("");
       invocation.print("  " + InviteCommand.joinCommand(token));

@@ -68,9 +68,12 @@ public final class InviteCommand {
                     new FailedException(
                         "cannot create a token: %s is missing; run this command on another node"
                             .formatted(setupFile)));
+    Optional<String> conflict = setup.signingConflict(invocation.settings());
+    if (conflict.isPresent()) {
+      throw new FailedException("cannot create a token: " + conflict.get());
+    }
     try (SerfClient client = Factories.client(invocation.settings())) {
-      JoinToken token =
-          issue(client, keyring, setup.clusterId(), invocation.value(TTL)).withHosts(hosts);
+      JoinToken token = issue(client, keyring, setup, invocation.value(TTL)).withHosts(hosts);
       invocation.print(joinCommand(token));
       invocation.out().flush();
       invocation.note(validity(token));
@@ -133,7 +136,7 @@ public final class InviteCommand {
   /**
    * Creates a token with this node's products, and the addresses of this and random other nodes.
    */
-  static JoinToken issue(SerfClient client, Keyring keyring, long clusterId, Duration ttl) {
+  static JoinToken issue(SerfClient client, Keyring keyring, NodeSetup setup, Duration ttl) {
     if (keyring.isRotating()) {
       throw new FailedException(
           "cannot create a token: a key rotation is in progress or was interrupted; wait for it, or complete it: serf-handler rotate-keys");
@@ -155,7 +158,8 @@ public final class InviteCommand {
         NameRules.parts(stats.tags().getOrDefault("products", "")).stream()
             .filter(NameRules::isLegal)
             .toList();
-    return JoinToken.issue(keyring, clusterId, Instant.now().plus(ttl), ports, products);
+    return JoinToken.issue(keyring, setup.clusterId(), Instant.now().plus(ttl), ports, products)
+        .withSigning(setup.signing());
   }
 
   static String joinCommand(JoinToken token) {
@@ -164,6 +168,7 @@ public final class InviteCommand {
 
   static String validity(JoinToken token) {
     return "Keep the token secret: it admits any number of machines until %s."
-        .formatted(token.expiry());
+            .formatted(token.expiry())
+        + (token.signing().isPresent() ? " Releases without --trust reject it as mistyped." : "");
   }
 }

@@ -61,6 +61,7 @@ public final class JoinCommand {
             SetupOptions.ZONE,
             SetupOptions.EPHEMERAL,
             SetupOptions.NO_EPHEMERAL,
+            SetupOptions.TRUST,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)
         .settings("rpc")
@@ -116,7 +117,8 @@ public final class JoinCommand {
             node.nameToSave(options.name()),
             options.products().orElseThrow(),
             options.zone(),
-            options.isEphemeral());
+            options.isEphemeral(),
+            options.signing(earlier.clusterId(), Optional.empty(), node.settings()));
     NodeChange change = new NodeChange(machine, node, options, options.docker(node));
     if (change.apply(setup, InitCommand.keyring(node, machine), Optional.empty())) {
       change.printMembership(setup);
@@ -174,6 +176,7 @@ public final class JoinCommand {
             SetupOptions.ZONE,
             SetupOptions.EPHEMERAL,
             SetupOptions.NO_EPHEMERAL,
+            SetupOptions.TRUST,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)) {
       if (invocation.given(option).isPresent()) {

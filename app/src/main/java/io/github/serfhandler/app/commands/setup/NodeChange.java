@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.setup;
 
+import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
@@ -10,9 +11,12 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -32,6 +36,10 @@ record NodeChange(
    */
   boolean apply(NodeSetup setup, Keyring keyring, Optional<Transaction.Work> connect)
       throws IOException, InterruptedException {
+    Optional<String> conflict = setup.signingConflict(node.settings());
+    if (conflict.isPresent()) {
+      throw new FailedException(conflict.get());
+    }
     MemberChecks checks = new MemberChecks(node, keyring);
     String name = node.nodeName(setup.name());
     Optional<Member> connected =
@@ -103,5 +111,23 @@ record NodeChange(
                     node.nodeName(setup.name()),
                     Addresses.text(setup.advertise().address().ip()),
                     SetupOptions.describe(setup)));
+    printSigning(setup);
+  }
+
+  /** Prints the signing policy, if there is one, and what remains to be done after a change. */
+  void printSigning(NodeSetup setup) {
+    if (setup.signing().isEmpty()) {
+      return;
+    }
+    SigningPolicy policy = setup.signing().get();
+    options.progress(
+        "It accepts only configuration signed by %s for the cluster name (config.fleet) %s."
+            .formatted(
+                Names.of(policy.keys().stream().map(PublicKey::name).toList()),
+                policy.clusterName()));
+    if (node.setup().filter(earlier -> !earlier.signing().equals(setup.signing())).isPresent()) {
+      options.progress(
+          "Other members and earlier tokens are unchanged. Run serf-handler join with the same --trust on each member, replace the tokens, and publish each value again.");
+    }
   }
 }

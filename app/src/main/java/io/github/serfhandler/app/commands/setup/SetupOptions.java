@@ -5,17 +5,22 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NodeAddress;
+import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.membership.SigningPolicy;
 import java.io.IOException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -56,6 +61,13 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
 
   static final Setting<Boolean> NO_EPHEMERAL =
       Setting.ofSwitch("--no-ephemeral", "make an ephemeral node permanent");
+
+  static final Setting<List<String>> TRUST =
+      Setting.option(
+          "--trust",
+          ValueTypes.texts("KEY", ","),
+          null,
+          "accept only configuration signed with this key; may be repeated");
 
   static final Setting<Boolean> DOCKER =
       Setting.ofSwitch("--docker", "discover containers; gives the service root-equivalent access");
@@ -111,6 +123,58 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
         || (!invocation.value(NO_EPHEMERAL) && earlier.filter(NodeSetup::isEphemeral).isPresent());
   }
 
+  /**
+   * Returns the signing policy. Only {@code --trust} changes the keys of a member, because a
+   * provisioning tool may repeat a token that is older than they are. A cluster name stays, because
+   * existing signatures contain it.
+   *
+   * @param offered the policy in the token
+   */
+  Optional<SigningPolicy> signing(
+      long clusterId, Optional<SigningPolicy> offered, Settings settings) {
+    Optional<SigningPolicy> kept = currentSigning(settings).or(() -> offered);
+    String clusterName =
+        kept.map(SigningPolicy::clusterName)
+            .or(() -> settings.get(SettingsTable.CONFIG_FLEET))
+            .orElse(HexFormat.of().toHexDigits(clusterId));
+    Optional<SigningPolicy> policy =
+        invocation.given(TRUST).map(keys -> parseTrust(keys, clusterName)).or(() -> kept);
+    if (offered.isPresent() && !offered.equals(policy)) {
+      invocation.warn(
+          "the token's signing keys %s or its cluster name %s differ from this node's, which take precedence; to change the keys, run: serf-handler join --trust KEY"
+              .formatted(offered.get().keys(), offered.get().clusterName()));
+    }
+    return policy;
+  }
+
+  /** Returns the policy of a member, which the drop-in still has if the saved choices are lost. */
+  private Optional<SigningPolicy> currentSigning(Settings settings) {
+    List<PublicKey> keys = settings.value(SettingsTable.CONFIG_TRUSTED);
+    boolean isInDropIn =
+        !keys.isEmpty() && NodeFiles.isDropIn(settings.origin(SettingsTable.CONFIG_TRUSTED));
+    return earlier
+        .flatMap(NodeSetup::signing)
+        .or(
+            () ->
+                settings
+                    .get(SettingsTable.CONFIG_FLEET)
+                    .filter(any -> isInDropIn)
+                    .map(name -> new SigningPolicy(keys, name)));
+  }
+
+  private static SigningPolicy parseTrust(List<String> keys, String clusterName) {
+    if (keys.size() > SigningPolicy.MAX_KEYS) {
+      throw new UsageException("--trust: give at most %d keys".formatted(SigningPolicy.MAX_KEYS));
+    }
+    try {
+      return SigningPolicy.parse(String.join(",", keys), clusterName);
+    } catch (IllegalArgumentException e) {
+      // The value is not quoted, because it may be the private key.
+      throw new UsageException(
+          "--trust: the value is not a public key; give the line NAME:KEY that serf-handler config keygen printed, not the private key or its file");
+    }
+  }
+
   /** Returns the choices for the summary, such as {@code shop (zone fra) (ephemeral)}. */
   static String describe(NodeSetup setup) {
     return String.join(", ", setup.products())
@@ -144,7 +208,8 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
 
   /** Returns whether one of the options that change a member is given. */
   static boolean hasChange(Invocation invocation) {
-    return Stream.<Setting<?>>of(PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, DOCKER)
+    return Stream.<Setting<?>>of(
+            PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, TRUST, DOCKER)
         .anyMatch(option -> invocation.given(option).isPresent());
   }
 

@@ -22,6 +22,7 @@ import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NameClaim;
 import io.github.serfhandler.membership.PortCheck;
+import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
@@ -82,6 +83,8 @@ final class TokenJoin {
     String name = node.nameToSave(options.name());
     String zone = options.zone();
     boolean isEphemeral = options.isEphemeral();
+    Optional<SigningPolicy> signing =
+        options.signing(token.clusterId(), token.signing(), node.settings());
     node.requireUsable();
     Optional<DockerSocket> docker = options.docker(node);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
@@ -114,7 +117,8 @@ final class TokenJoin {
     }
     boolean isFounder = node.setup().filter(NodeSetup::isFounder).isPresent();
     NodeSetup setup =
-        new NodeSetup(token.clusterId(), isFounder, advertise, name, products, zone, isEphemeral);
+        new NodeSetup(
+            token.clusterId(), isFounder, advertise, name, products, zone, isEphemeral, signing);
     NodeChange change = new NodeChange(machine, node, options, docker);
     // With a token of its own, this machine has handed the keys to itself.
     Optional<Transaction.Work> connect =

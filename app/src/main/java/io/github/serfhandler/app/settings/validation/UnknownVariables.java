@@ -37,6 +37,7 @@ public final class UnknownVariables {
           "NODE_PRODUCTS",
           "NODE_NAME",
           "NODE_ZONE",
+          "NODE_TRUST",
           "NODE_EPHEMERAL",
           "NODE_ADVERTISE");
 

@@ -35,6 +35,7 @@ class KeygenCommandTest {
     assertThat(run.err())
         .contains(
             file.toString(),
+            "init --trust",
             "config.trusted",
             "systemctl reload serf-handler",
             "--signing-key=" + file);

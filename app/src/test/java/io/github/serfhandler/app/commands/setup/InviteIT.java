@@ -2,14 +2,18 @@ package io.github.serfhandler.app.commands.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.PackagedProgram;
+import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.membership.JoinClient;
 import io.github.serfhandler.membership.JoinClient.Handover;
 import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
@@ -31,6 +35,7 @@ class InviteIT {
   private static final Keyring KEYS = Keyring.generate();
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
   private SerfNode node;
 
@@ -84,5 +89,34 @@ class InviteIT {
       Handover handover = new Handover(KEYS, agent.members().get(0), balancer, Optional.empty());
       assertThat(client.directPort(handover)).isEqualTo(new InetSocketAddress(node.host(), 7000));
     }
+  }
+
+  @Test
+  void warnsOfANameThatDoesNotResolve() throws IOException {
+    String option = "-Djdk.net.hosts.file=" + Files.writeString(temp.resolve("hosts"), "");
+    PackagedProgram run =
+        programs.run(
+            process -> process.environment().put("JAVA_TOOL_OPTIONS", option),
+            "invite",
+            "--host=serf.test",
+            "--config=" + temp.resolve("settings.yml"));
+    assertThat(run.err()).contains("serf.test does not resolve");
+    assertThat(JoinToken.parse(run.out()).hosts()).hasSize(1);
+  }
+
+  @Test
+  void passesOnOnlyTheKeysOfTheSetupAndRefusesIfTheSettingsDiffer() throws IOException {
+    String key = SigningKey.generate("ops").publicKey().text();
+    String settings = "config.trusted: ['%s']\nconfig.fleet: prod\n".formatted(key);
+    setUp("", settings);
+    assertThat(JoinToken.parse(invite().out()).signing()).isEmpty();
+
+    String fields = ", \"trusted\": \"%s\", \"fleet\": \"prod\"".formatted(key);
+    setUp(fields, settings);
+    assertThat(JoinToken.parse(invite().out()).signing())
+        .contains(SigningPolicy.parse(key, "prod"));
+
+    setUp(fields, "config.trusted: []\n");
+    invite().assertFailed(1, "config.trusted conflicts");
   }
 }

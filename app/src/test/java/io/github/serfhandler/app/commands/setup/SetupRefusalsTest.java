@@ -9,6 +9,7 @@ import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
 import java.io.ByteArrayOutputStream;
@@ -215,5 +216,20 @@ class SetupRefusalsTest {
     write("/token", "");
     run("join", "--token-file=" + root.resolve("token")).assertFailed(2, "invalid token");
     run("join", "--token-file=" + root.resolve("none")).assertFailed(1, "cannot read the token");
+  }
+
+  @Test
+  void rejectAPrivateKeyWithoutPrintingIt() {
+    String file = SigningKey.generate("ops").text().strip();
+    String line = file.substring(file.indexOf('\n') + 1);
+    for (String value : List.of(file, line, file.replace('\n', ' '), "ops.key", "")) {
+      for (Run run :
+          List.of(
+              run("init", "--product=shop", "--trust", value),
+              run("join", TOKEN, "--trust", value))) {
+        run.assertFailed(2, "--trust");
+        assertThat(run.out() + run.err()).doesNotContain(line.substring(4, 40));
+      }
+    }
   }
 }
