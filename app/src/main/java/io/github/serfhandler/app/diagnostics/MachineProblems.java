@@ -4,6 +4,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
@@ -20,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Detects problems in the environment of a long-running process: a nearly full disk, a changed
@@ -78,7 +80,9 @@ public final class MachineProblems {
           .ifPresent(file -> read.put(file, SettingsLoader.fileVersion(file)));
     }
     this.failures =
-        settings.failures().stream()
+        Stream.concat(
+                settings.failures().stream(),
+                NodeAddress.setup(settings).flatMap(one -> one.signingConflict(settings)).stream())
             .map(
                 why ->
                     Problem.warning(ProblemCode.SETTING_IGNORED, "a setting has no effect")

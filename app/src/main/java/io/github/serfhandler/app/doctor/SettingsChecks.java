@@ -167,7 +167,7 @@ final class SettingsChecks {
     if (trusted.isEmpty()) {
       found.ok(
           "publishing",
-          "unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, set config.trusted");
+          "unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, use the option --trust of init or join, or set config.trusted");
       return;
     }
     found.ok(

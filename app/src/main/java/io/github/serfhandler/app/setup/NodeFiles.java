@@ -2,6 +2,7 @@ package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.setup.SystemFile.Access;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.SigningPolicy;
@@ -76,7 +77,7 @@ public final class NodeFiles {
       tags.put("zone", setup.zone());
     }
     if (setup.isEphemeral()) {
-      tags.put("ephemeral", "true");
+      tags.put(Node.EPHEMERAL_TAG, "true");
     }
     json.put("keyring_file", KEYRING)
         .put("rpc_auth", rpcKey)

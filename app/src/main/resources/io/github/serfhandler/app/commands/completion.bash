@@ -32,7 +32,7 @@ _serf_handler() {
 |init|join|;--zone=;
 |init|join|;--trust=;
 |init|join|;--docker;
-|init|join|;--dry-run;
+|init|join|remove|;--dry-run;
 |init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
 ||help|;join;
 |join|;--token-file=;FILE
@@ -51,7 +51,10 @@ _serf_handler() {
 |invite|rotate-keys|agent|doctor|;--keyring-file=;FILE
 ||help|;leave;
 |leave|;--yes;
+|leave|;--at-shutdown;
 ||help|;remove;
+|remove|;--failed;
+|remove|;--force;
 |remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 |remove|;;NAMES
 ||help|;rotate-keys;

@@ -28,7 +28,7 @@ _serf-handler() {
     flags+=('*--trust=[accept only configuration signed with this key; may be repeated]:KEY:()')
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
-  [[ $command == ('init'|'join') ]] &&
+  [[ $command == ('init'|'join'|'remove') ]] &&
     flags+=('*--dry-run[show the changes without making them]')
   [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
@@ -66,12 +66,18 @@ _serf-handler() {
     choices+=('leave:drains this machine and takes it out of the cluster')
   [[ $command == ('leave') ]] &&
     flags+=('*--yes[confirm that this machine is to leave the cluster]')
+  [[ $command == ('leave') ]] &&
+    flags+=('*--at-shutdown[used by an ephemeral node; leaves until the next boot]')
   [[ $command == (''|'help') ]] &&
-    choices+=('remove:makes the cluster forget a failed node')
+    choices+=('remove:makes the cluster forget failed nodes')
+  [[ $command == ('remove') ]] &&
+    flags+=('*--failed[remove all failed nodes]')
+  [[ $command == ('remove') ]] &&
+    flags+=('*--force[remove the nodes even if they may only be cut off]')
   [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
   [[ $command == ('remove') ]] &&
-    flags+=('*:NODE:_serf_handler_names')
+    flags+=('*:\[NODE\] ...:_serf_handler_names')
   [[ $command == (''|'help') ]] &&
     choices+=('rotate-keys:replaces the cluster'\''s keys on all nodes, and invalidates all tokens')
   [[ $command == (''|'help') ]] &&

@@ -63,7 +63,12 @@ class InboundPortCheckTest {
   @BeforeEach
   void start() throws IOException {
     JoinEndpoint endpoint =
-        new JoinEndpoint(() -> keyring, (name, all) -> Optional.empty(), (name, address, expiry) -> {}, Clock.systemUTC(), LOG);
+        new JoinEndpoint(
+            () -> keyring,
+            (name, all) -> Optional.empty(),
+            (name, address, expiry) -> {},
+            Clock.systemUTC(),
+            LOG);
     endpoint.members("lb1", List.of(member("lb1", CLOSED, MemberStatus.ALIVE)));
     witness.route(
         "POST",
