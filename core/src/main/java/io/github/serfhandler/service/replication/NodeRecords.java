@@ -446,6 +446,23 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
   }
 
+  /**
+   * Removes the copies of the nodes that had left, or were ephemeral and had failed, and that Serf
+   * no longer lists. An agent that lists only itself may have restarted, which shows no removal.
+   */
+  void forgetRemoved(Catalog before, Catalog now) {
+    for (Node old : before.nodes()) {
+      boolean wasGone =
+          old.status() == MemberStatus.LEFT
+              || (old.status() == MemberStatus.FAILED && old.isEphemeral());
+      if (wasGone
+          && now.node(old.name()).isEmpty()
+          && (now.nodes().size() > 1 || old.isEphemeral())) {
+        remove(old.name());
+      }
+    }
+  }
+
   /** Removes a copy, so that the node's tags apply until a new copy arrives. */
   void remove(String node) {
     synchronized (this) {

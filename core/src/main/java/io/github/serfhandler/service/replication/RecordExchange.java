@@ -321,7 +321,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Updates the member list, and requests the records that are missing. */
   void updateMembers(String node, Catalog members) {
     self = node;
+    Catalog before = catalog;
     catalog = members;
+    records.forgetRemoved(before, members);
     own.setNode(sender.hasFailed() ? "" : node);
     Set<String> legacy = releases.withoutRecords();
     for (String downgraded : legacy) {

@@ -53,7 +53,10 @@ class RecordFiles {
   private static final int MAX_BYTES = 2 * NodeRecord.MAX_SIZE;
   private static final int MAX_STATUS_BYTES = 64 << 20;
 
-  /** How long the record of a departed node is kept in case the node returns. */
+  /**
+   * How long the record of a node that vanished without being removed is kept in case the node
+   * returns.
+   */
   private static final Duration MAX_AGE = Duration.ofDays(30);
 
   /**

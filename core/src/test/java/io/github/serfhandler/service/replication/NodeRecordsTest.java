@@ -309,6 +309,29 @@ class NodeRecordsTest {
         .matches(one -> one.down());
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "LEFT, false, false",
+    "FAILED, true, false",
+    "FAILED, false, true",
+    "ALIVE, true, true"
+  })
+  void forgetsTheCopyOfARemovedNode(MemberStatus last, String ephemeral, boolean isKept) {
+    InetAddress address = InetAddress.getLoopbackAddress();
+    Catalog before =
+        Catalog.of(List.of(new Member("n1", address, 1, Map.of("ephemeral", ephemeral), last)));
+    Catalog after =
+        Catalog.of(
+            Stream.of("n2", "n3")
+                .map(name -> new Member(name, address, 2, Map.of(), MemberStatus.ALIVE))
+                .toList());
+    records.put(record);
+    records.forgetRemoved(before, before);
+    assertThat(records.get("n1")).isPresent();
+    records.forgetRemoved(before, after);
+    assertThat(records.get("n1").isPresent()).isEqualTo(isKept);
+  }
+
   /** The tags name a new record, which the daemon has not received or not saved yet. */
   @ParameterizedTest
   @CsvSource({"following, true, 3", "following, false, 1", "stopped, true, 1"})
