@@ -52,7 +52,11 @@ public final class MembershipRecorder {
               if (now != null) {
                 compareAddresses(name, old.address(), now.address());
               } else if (!name.equals(next.self())) {
-                add(Kind.LEFT, name, "", "at " + old.address() + " was removed from the cluster");
+                add(
+                    Kind.LEFT,
+                    name,
+                    "removal",
+                    "at " + old.address() + " was removed from the cluster");
               }
             });
     boolean isIsolated = isIsolated(next);

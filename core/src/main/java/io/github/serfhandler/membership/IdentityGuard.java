@@ -1,5 +1,6 @@
 package io.github.serfhandler.membership;
 
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StateFile;
@@ -158,8 +159,10 @@ public final class IdentityGuard {
     rival = holder.filter(NameClaim.Holder::responds).map(NameClaim.Holder::address);
     if (holder.isEmpty()) {
       claim.release(members, keepsName ? saved.address() : NameClaim.gossipPort(claim.self()));
-    } else if (rival.isPresent() && (!keepsName || saved.origin().isPresent())) {
-      // This machine's name or hardware is new, so the other machine had the name first.
+    } else if (rival.isPresent()
+        && (!keepsName || saved.origin().isPresent() || Node.isEphemeral(claim.self()))) {
+      // If this machine's name or hardware is new, the other machine had the name first. If this
+      // node is ephemeral, the other one has replaced it.
       saved =
           withOrigin(
               saved.as(claim.self(), /* hasPeers= */ false), rival.get(), /* isConfirmed= */ true);

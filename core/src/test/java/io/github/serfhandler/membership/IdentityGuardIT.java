@@ -19,6 +19,7 @@ import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -161,6 +162,21 @@ class IdentityGuardIT {
 
     assertThat(mayStay(guard, clone)).isFalse();
     assertThat(actions).containsExactly("withdraw");
+  }
+
+  @Test
+  void aReplacedEphemeralNodeStaysOutWhileItsSuccessorReboots() throws Exception {
+    SerfNode replaced = newcomers.start(options("web").withTag("ephemeral", "true"));
+    Files.delete(disk.resolve(StateFile.FOLDER).resolve(NodeIdentity.FILE));
+    assertThat(mayJoin(boot("mac2"), replaced)).isFalse();
+    original.leave();
+
+    IdentityGuard guard = boot("mac2");
+    assertThat(mayJoin(guard, replaced)).isFalse();
+    assertThat(guard.problems())
+        .singleElement()
+        .asString()
+        .contains("rename the one at " + replaced.host());
   }
 
   @Test

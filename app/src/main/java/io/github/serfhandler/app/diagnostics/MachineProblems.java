@@ -79,16 +79,22 @@ public final class MachineProblems {
           .map(Path::toAbsolutePath)
           .ifPresent(file -> read.put(file, SettingsLoader.fileVersion(file)));
     }
-    this.failures =
-        Stream.concat(
-                settings.failures().stream(),
-                NodeAddress.setup(settings).flatMap(one -> one.signingConflict(settings)).stream())
+    Stream<Problem> overrides =
+        NodeAddress.setup(settings).flatMap(one -> one.signingConflict(settings)).stream()
+            .map(
+                why ->
+                    Problem.warning(
+                            ProblemCode.SETTING_IGNORED,
+                            "this node does not enforce the cluster's signing keys")
+                        .because(why));
+    Stream<Problem> ignored =
+        settings.failures().stream()
             .map(
                 why ->
                     Problem.warning(ProblemCode.SETTING_IGNORED, "a setting has no effect")
                         .because(why)
-                        .fix("correct the setting, then run: systemctl reload serf-handler"))
-            .toList();
+                        .fix("correct the setting, then run: systemctl reload serf-handler"));
+    this.failures = Stream.concat(overrides, ignored).toList();
   }
 
   /** Looks again, if it is time. */

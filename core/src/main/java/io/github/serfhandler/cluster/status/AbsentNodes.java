@@ -119,7 +119,7 @@ public final class AbsentNodes {
         : List.of(
             Problem.of(Severity.NOTE, ProblemCode.EPHEMERAL_NODE_FAILED, "ephemeral node failed")
                 .because("it is forgotten after some minutes, unless a network partition is likely")
-                .fix("wait, or run: serf-handler remove " + ClusterStatus.name(failed))
+                .fix("wait, or run: serf-handler remove --failed")
                 .on(failed));
   }
 

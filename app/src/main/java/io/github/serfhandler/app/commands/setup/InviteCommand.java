@@ -169,6 +169,8 @@ public final class InviteCommand {
   static String validity(JoinToken token) {
     return "Keep the token secret: it admits any number of machines until %s."
             .formatted(token.expiry())
-        + (token.signing().isPresent() ? " Releases without --trust reject it as mistyped." : "");
+        + (token.signing().isPresent()
+            ? " It contains the trusted keys, so it needs this or a later release."
+            : "");
   }
 }

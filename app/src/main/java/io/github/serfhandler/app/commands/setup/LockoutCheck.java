@@ -45,6 +45,9 @@ final class LockoutCheck {
   private final Consumer<String> warnings;
   private final Set<String> warned = new HashSet<>();
 
+  /** The failed ephemeral members that a warning has named. */
+  private final Set<String> lockedOut = new HashSet<>();
+
   /** The members that are no longer waited for. */
   private final Set<String> silent = new HashSet<>();
 
@@ -120,7 +123,7 @@ final class LockoutCheck {
                   hasDaemon ? "" : "start serf-handler on this node, and ",
                   absent.size() > 1 ? "--failed" : ShellWord.of(absent.iterator().next())));
     }
-    ephemeral.removeIf(name -> !warned.add(name));
+    ephemeral.removeIf(name -> !lockedOut.add(name));
     if (!ephemeral.isEmpty()) {
       warnings.accept(
           "failed ephemeral nodes do not receive the new key: %s; replace any that is still running, or join it with a new token"

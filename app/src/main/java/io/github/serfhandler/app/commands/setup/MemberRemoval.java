@@ -7,6 +7,7 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfCommandException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.SerfReader;
@@ -40,10 +41,10 @@ final class MemberRemoval {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * Serf responds to a removal once it has gossiped it, so this many connections limit its queue to
-   * about one packet.
+   * Serf responds to a removal once it has gossiped it, or after 5 s. This many connections
+   * therefore remove at least 25 members per second.
    */
-  private static final int CONNECTIONS = 32;
+  private static final int CONNECTIONS = 128;
 
   private final Invocation invocation;
   private final SerfClient client;
@@ -85,7 +86,7 @@ final class MemberRemoval {
               () -> {
                 try (SerfClient own = Factories.client(invocation.settings())) {
                   for (String name = remaining.poll(); name != null; name = remaining.poll()) {
-                    own.forceLeave(name, prune);
+                    forceLeave(own, name, prune);
                   }
                 } catch (SerfException e) {
                   failure.set(e);
@@ -98,10 +99,18 @@ final class MemberRemoval {
     for (Thread thread : threads) {
       thread.join();
     }
-    // A slow broadcast ends one connection, and the others do its remaining work.
     SerfException last = failure.get();
-    if (last != null && (!remaining.isEmpty() || names.size() == 1)) {
+    if (last != null) {
       throw last;
+    }
+  }
+
+  private static void forceLeave(SerfClient client, String name, boolean prune) {
+    try {
+      client.forceLeave(name, prune);
+    } catch (SerfCommandException e) {
+      // Serf's only error here is a slow broadcast. It has applied the removal, and keeps sending.
+      System.getLogger(MemberRemoval.class.getName()).log(System.Logger.Level.DEBUG, e::getMessage);
     }
   }
 

@@ -33,6 +33,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -93,9 +94,18 @@ public final class RemoveCommand {
     if (isAll || names.size() > 1 || invocation.value(SetupOptions.DRY_RUN)) {
       names.forEach(this::show);
     }
-    if ((isAll || names.size() > 1) && !invocation.value(FORCE)) {
-      requireNotIsolated(names);
+    Optional<String> isolation = invocation.value(FORCE) ? Optional.empty() : isolation(names);
+    if (isolation.isPresent() && (isAll || names.size() > 1)) {
+      throw new FailedException(
+          "cannot remove the nodes, because this node may be the isolated one: %s; check the network, and if the machines are really gone, add --force"
+              .formatted(isolation.get()));
     }
+    // Released versions remove a single node in any case, and scripts may rely on that.
+    isolation.ifPresent(
+        evidence ->
+            invocation.warn(
+                "this node may be the isolated one: %s; if the other side removes this node too, reconnect them with: serf-handler join ADDRESS"
+                    .formatted(evidence)));
     if (invocation.value(SetupOptions.DRY_RUN)) {
       invocation.print("This was a dry run; no node was removed.");
       return;
@@ -184,8 +194,8 @@ public final class RemoveCommand {
     invocation.out().flush();
   }
 
-  /** Fails if the nodes may be the healthy side of a network partition. */
-  private void requireNotIsolated(Set<String> names) {
+  /** Returns why the nodes may be the healthy side of a network partition, if they may. */
+  private Optional<String> isolation(Set<String> names) {
     Absences absences = new Absences(known);
     // As for all probes, only daemons count, because any Serf agent can join for a moment.
     List<String> lost = absences.outOfContact().stream().filter(known::hasHandler).toList();
@@ -193,19 +203,14 @@ public final class RemoveCommand {
     Map<String, InetSocketAddress> running = new HashMap<>(known.addressesToReconnect());
     running.keySet().retainAll(names);
     running.keySet().removeAll(ConnectProbe.failures(running, PROBE_TIMEOUT).keySet());
-    String evidence;
     if (absences.alive() == 1 && !Collections.disjoint(names, absences.outOfContact())) {
-      evidence = "it sees no other node";
+      return Optional.of("it sees no other node");
     } else if (group >= absences.alive()) {
-      evidence =
-          "%d nodes failed together, and only %d are alive".formatted(group, absences.alive());
-    } else if (!running.isEmpty()) {
-      evidence = "Serf is still running at the address of " + Names.of(running.keySet());
-    } else {
-      return;
+      return Optional.of(
+          "%d nodes failed together, and only %d are alive".formatted(group, absences.alive()));
     }
-    throw new FailedException(
-        "cannot remove the nodes, because this node may be the isolated one: %s; check the network, and if the machines are really gone, add --force"
-            .formatted(evidence));
+    return running.isEmpty()
+        ? Optional.empty()
+        : Optional.of("Serf is still running at the address of " + Names.of(running.keySet()));
   }
 }
