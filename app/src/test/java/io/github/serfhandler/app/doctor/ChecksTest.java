@@ -64,7 +64,7 @@ class ChecksTest {
         .anyMatch(
             text ->
                 text.contains(
-                    "ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, set config.trusted"));
+                    "ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, use the option --trust"));
     Map<String, String> keys =
         Map.of("--trusted", "ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ");
     Settings signed = SettingsLoader.load(Map.of(), keys);

@@ -17,6 +17,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.Absences;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.MembershipReport;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.util.ConnectProbe;
@@ -76,6 +77,10 @@ public final class RemoveCommand {
   private static int run(Invocation invocation) throws InterruptedException {
     if (invocation.arguments().isEmpty() != invocation.value(FAILED)) {
       throw new UsageException("give either the names of the nodes or --failed");
+    }
+    if (invocation.arguments().stream().anyMatch(name -> name.contains(JoinToken.PREFIX))) {
+      throw new UsageException(
+          "a join token is not a node name; to revoke all tokens, run: serf-handler rotate-keys");
     }
     try (SerfClient client = Factories.client(invocation.settings())) {
       InviteCommand.requireNoClone(invocation.settings(), client);
