@@ -110,7 +110,8 @@ final class MemberRemoval {
       client.forceLeave(name, prune);
     } catch (SerfCommandException e) {
       // Serf's only error here is a slow broadcast. It has applied the removal, and keeps sending.
-      System.getLogger(MemberRemoval.class.getName()).log(System.Logger.Level.DEBUG, e::getMessage);
+      System.getLogger(MemberRemoval.class.getName())
+          .log(System.Logger.Level.DEBUG, "the removal is not gossiped yet: " + e.getMessage());
     }
   }
 
