@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -31,7 +31,11 @@ import java.util.function.Supplier;
  * <p>Serf's own removal is not enough: it works only on an agent that lists the node, and each
  * daemon also has its {@link KnownNodes}. So the commands send the user event {@value #EVENT}. A
  * daemon that receives it removes the node from Serf if it is still listed as failed, and forgets
- * it once it has left. The event has no effect on a node that stays alive.
+ * it once it has left.
+ *
+ * <p>The event can be old, because Serf replays events at the end of a partition. A node that is
+ * still alive after the event is therefore forgotten only if it leaves. If it fails, it stays
+ * listed as failed. The exception is a former name, whose address now belongs to another member.
  */
 public final class NodeRemovals implements AutoCloseable {
   /**
@@ -56,6 +60,9 @@ public final class NodeRemovals implements AutoCloseable {
 
   /** The {@code nanoTime} of each event whose node is not forgotten yet, by node name. */
   private final Map<String, Long> pending = new ConcurrentHashMap<>();
+
+  /** The pending nodes that were running after their last event. */
+  private final Set<String> running = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates an instance, whose thread starts with the first event.
@@ -95,7 +102,11 @@ public final class NodeRemovals implements AutoCloseable {
     if (event.name().equals(EVENT) && pending.size() < KnownNodes.MAX_NODES) {
       new String(event.payload().bytes(), UTF_8)
           .lines()
-          .forEach(name -> pending.put(name, System.nanoTime()));
+          .forEach(
+              name -> {
+                pending.put(name, System.nanoTime());
+                running.remove(name);
+              });
       worker.start("node-removals", this::step, log);
       worker.signal();
     }
@@ -119,19 +130,31 @@ public final class NodeRemovals implements AutoCloseable {
       log.log(Level.DEBUG, "cannot remove a node yet: " + e.getMessage());
     }
     pending.values().removeIf(since -> System.nanoTime() - since > MAX_WAIT.toNanos());
+    running.retainAll(pending.keySet());
     return 0;
   }
 
   private void remove(String name, List<Member> members, SerfClient client) {
-    Optional<MemberStatus> status =
-        members.stream().filter(one -> one.name().equals(name)).map(Member::status).findAny();
-    if (status.isEmpty() || status.get() == MemberStatus.LEFT) {
+    Member member = members.stream().filter(one -> one.name().equals(name)).findAny().orElse(null);
+    if (member == null || member.status() == MemberStatus.LEFT) {
       forget.accept(name);
       pending.remove(name);
-    } else if (status.get() == MemberStatus.FAILED
+    } else if (member.status() == MemberStatus.ALIVE) {
+      running.add(name);
+    } else if (member.status() == MemberStatus.FAILED
+        && (!running.contains(name) || isFormerName(member, members))
         && budget.tryAcquire(Priority.BACKGROUND, 1) == 0) {
       client.forceLeave(name, /* prune= */ false);
     }
+  }
+
+  private static boolean isFormerName(Member member, List<Member> members) {
+    return members.stream()
+        .anyMatch(
+            other ->
+                other.status() == MemberStatus.ALIVE
+                    && !other.name().equals(member.name())
+                    && NameClaim.gossipPort(other).equals(NameClaim.gossipPort(member)));
   }
 
   @Override
