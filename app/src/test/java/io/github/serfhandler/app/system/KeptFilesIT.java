@@ -28,7 +28,6 @@ class KeptFilesIT {
           + RenderFolder.CHECKED;
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
-  @TempDir static Path shared;
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
@@ -37,14 +36,9 @@ class KeptFilesIT {
   private final SerfNode node = nodes.get(0);
   private RenderFolder folder = new RenderFolder(Path.of(""));
 
-  /** Starts a Serf agent whose event handler runs a script that individual tests write. */
   @BeforeAll
   static void startAgent() {
-    String handler = "/bin/sh -c '[ ! -f \"$0\" ] || . \"$0\"' " + shared.resolve("run");
-    nodes =
-        List.of(
-            SERF.start(
-                SerfOptions.named("node1").withTag("products", "p").withEventHandler(handler)));
+    nodes = List.of(SERF.start(SerfOptions.named("node1").withTag("products", "p")));
   }
 
   @BeforeEach
@@ -139,14 +133,21 @@ class KeptFilesIT {
     assertThat(folder.checks()).isEqualTo(1);
   }
 
+  /** Has its own Serf agent, because one with a script can crash when a daemon disconnects. */
   @Test
   void updatesTheFileThroughTheEventCommand() throws Exception {
+    Path run = temp.resolve("run");
+    SerfNode node =
+        SERF.start(
+            SerfOptions.named("scripted")
+                .withTag("products", "p")
+                .withTag("svc", "p/web:80")
+                .withEventHandler("/bin/sh -c '[ ! -f \"$0\" ] || . \"$0\"' " + run));
     StringBuilder script = new StringBuilder("unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS\nexec");
     for (String part : Programs.command(folder.options("event", node.rpcAddr()))) {
       script.append(" '").append(part).append('\'');
     }
-    Path run = shared.resolve("run");
-    Path next = Files.writeString(shared.resolve("next"), script.append('\n'));
+    Path next = Files.writeString(temp.resolve("next"), script.append('\n'));
     Path unused = Files.move(next, run);
     // Serf reports changes about a second later, so earlier ones may be included.
     node.setTag("test", temp.getFileName().toString());
@@ -169,7 +170,7 @@ class KeptFilesIT {
         () ->
             assertThat(folder.conf().text(".serf-handler/event.log"))
                 .matches("(?s)(.*out\\.txt){3}.*"));
-    Files.delete(run);
+    node.kill();
   }
 
   @Test
