@@ -153,9 +153,13 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
     List<Map.Entry<String, InetSocketAddress>> open = new ArrayList<>(failed.entrySet());
     Collections.shuffle(open);
     leavingSince.entrySet().stream()
-        .filter(one -> now - one.getValue() >= LEAVE_NANOS && !triedAt.containsKey(one.getKey()))
+        .filter(one -> now - one.getValue() >= LEAVE_NANOS)
         .limit(MAX_TRIED)
-        .forEach(one -> send(one.getKey(), client -> client.forceLeave(one.getKey(), false)));
+        .forEach(
+            one -> {
+              one.setValue(now); // The refutation can be lost, like any other gossip.
+              send(one.getKey(), client -> client.forceLeave(one.getKey(), false));
+            });
     return open.stream().limit(MAX_TRIED).anyMatch(one -> join(one.getKey(), one.getValue()));
   }
 
@@ -177,7 +181,6 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   }
 
   private boolean send(String name, Consumer<SerfClient> command) {
-    triedAt.put(name, System.nanoTime());
     try (SerfClient client = clients.get()) {
       command.accept(client);
       return true;
