@@ -139,7 +139,8 @@ public enum ProblemCode {
   REQUESTS_FAILING(124, Kind.SERVICE),
   CHECK_UNSTABLE(125, Kind.SERVICE),
   MULTIPLE_ACTIVE(126, Kind.SERVICE),
-  EPHEMERAL_NODE_FAILED(127, Kind.NODE);
+  EPHEMERAL_NODE_FAILED(127, Kind.NODE),
+  KV_DISABLED(129, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

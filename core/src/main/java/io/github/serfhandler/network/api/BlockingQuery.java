@@ -53,7 +53,7 @@ public record BlockingQuery(long index, Duration max, ServerRequest request) {
   }
 
   /** Returns a copy with a different index. */
-  BlockingQuery withIndex(long other) {
+  public BlockingQuery withIndex(long other) {
     return new BlockingQuery(other, max, request);
   }
 

@@ -14,11 +14,11 @@ import java.util.concurrent.Executor;
  * Holds data whose parts each have a Consul-style index, and the blocking queries that wait for a
  * part to change. Thread-safe.
  *
- * <p>Indexes start at the current time in milliseconds since the epoch and increase with each
- * change of their part, so they do not go backwards after a restart. A part that does not exist has
+ * <p>Indexes start at a value that is higher than those of earlier processes, such as the current
+ * time in milliseconds, and increase with each change of their part. A part that does not exist has
  * an index too, which increases when that part appears or any part disappears.
  *
- * <p>Indexes restart at a lower value only if a clock that was ahead has been corrected. A query
+ * <p>Indexes can restart at a lower value, for example if a clock was ahead. A query
  * whose index is higher than any issued so far therefore waits only briefly, because its client may
  * have missed a change.
  */
@@ -57,13 +57,13 @@ public final class IndexedData<T> {
   /**
    * Creates an instance with no parts.
    *
-   * @param startMillis the initial index, taken from {@link System#currentTimeMillis}
+   * @param first the initial index
    * @param executor runs the continuations of queries whose wait has ended
    */
-  public IndexedData(T data, long startMillis, Executor executor) {
+  public IndexedData(T data, long first, Executor executor) {
     this.data = data;
-    this.last = startMillis;
-    this.missing = startMillis;
+    this.last = first;
+    this.missing = first;
     this.executor = executor;
   }
 
@@ -99,6 +99,11 @@ public final class IndexedData<T> {
   /** Returns the data with the current index of a part. */
   public synchronized IndexedPart<T> read(String part) {
     return new IndexedPart<>(data, indexes.getOrDefault(part, missing));
+  }
+
+  /** Returns the highest index that the next {@link #update} can issue. */
+  public synchronized long next() {
+    return last + 1;
   }
 
   /** Returns a client's index, or 0 if it is higher than any index issued here. */

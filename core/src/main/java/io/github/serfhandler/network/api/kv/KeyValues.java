@@ -36,6 +36,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
@@ -104,6 +105,7 @@ public final class KeyValues implements AutoCloseable {
   private final ConfigIndex index;
   private final IndexedData<SortedMap<String, Pair>> pairs;
   private final KeyWriter writer = new KeyWriter(this);
+  private final DisabledReads disabledReads;
 
   /** Reads values one at a time, because a few large values at once would exhaust the heap. */
   private final ExecutorService reader = WorkerThread.executor("api-values", Integer.MAX_VALUE);
@@ -137,6 +139,7 @@ public final class KeyValues implements AutoCloseable {
 
   // Confined to the worker thread.
   private final StateFile ownProductsFile;
+  private final KeyIndexes indexes;
   private List<String> problems = List.of();
 
   /** The API name of each key that holds a plain pair. */
@@ -156,12 +159,14 @@ public final class KeyValues implements AutoCloseable {
     this.isEnabled = isEnabled;
     this.index = index;
     index.follow(worker::signal);
+    FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
+    this.indexes =
+        new KeyIndexes(new StateFile(files, store.folder(), KeyIndexes.FILE, log), Instant.now());
     this.pairs =
-        new IndexedData<>(Collections.emptySortedMap(), System.currentTimeMillis(), executor);
+        new IndexedData<>(Collections.emptySortedMap(), isEnabled ? indexes.first() : 1, executor);
     this.log = log;
-    this.ownProductsFile =
-        new StateFile(
-            new FileStore(Clock.systemUTC(), notice -> {}), store.folder(), OWN_PRODUCTS_FILE, log);
+    this.disabledReads = new DisabledReads(log);
+    this.ownProductsFile = new StateFile(files, store.folder(), OWN_PRODUCTS_FILE, log);
     Set<String> last = ownProductsFile.read(Set.of(), KeyValues::parseProducts);
     this.ownProducts = last.isEmpty() ? null : last;
     worker.start("api-configuration", this::refresh, log);
@@ -309,7 +314,7 @@ public final class KeyValues implements AutoCloseable {
     }
     IndexedPart<SortedMap<String, Pair>> now = pairs.read(name);
     Pair pair = now.data().get(name);
-    return pair == null || now.index() != modifyIndex
+    return pair == null || now.index() != KeyIndexes.fromClient(modifyIndex)
         ? newest -> false
         : newest -> newest.equals(pair.version());
   }
@@ -401,6 +406,8 @@ public final class KeyValues implements AutoCloseable {
     if (isEnabled) {
       updatePairs(found);
       completeWritten();
+    } else {
+      disabledReads.published(found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
     }
     isLoaded = true;
     listener.accept(index, refreshed);
@@ -446,6 +453,7 @@ public final class KeyValues implements AutoCloseable {
     Map<String, Object> parts = new HashMap<>(all);
     parts.put(ALL, all);
     parts.put(OWN, own(all));
+    indexes.reserve(pairs.next());
     pairs.update(all, parts);
   }
 
@@ -506,10 +514,14 @@ public final class KeyValues implements AutoCloseable {
               + " api.token and send it in X-Consul-Token, or add the user to api.allow and use"
               + " api.socket");
     }
+    if (!isEnabled) {
+      disabledReads.report(key, many);
+    }
+    long sent = wait.index();
     return pairs
-        .await(!many ? key : sender.allowed() ? ALL : OWN, wait)
+        .await(!many ? key : sender.allowed() ? ALL : OWN, wait.withIndex(KeyIndexes.fromClient(sent)))
         .thenApplyAsync(
-            version -> answer(request, key, many, version.data(), version.index()),
+            version -> answer(request, key, many, version.data(), KeyIndexes.forClient(version.index(), sent)),
             many ? bulkReader : reader);
   }
 

@@ -18,6 +18,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.util.http.HttpServer;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -47,6 +48,7 @@ class KeyWriterTest {
 
   @TempDir private Path folder;
   private final HttpClient client = HttpClient.newHttpClient();
+  private final RecordingLog log = new RecordingLog();
   private KeyValues keys;
   private HttpServer server;
 
@@ -56,7 +58,6 @@ class KeyWriterTest {
   }
 
   private void start(boolean showsKeys) throws Exception {
-    RecordingLog log = new RecordingLog();
     FileStore files = new FileStore(Clock.systemUTC(), log::add);
     ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 3, log::add);
     Replica replica =
@@ -78,7 +79,7 @@ class KeyWriterTest {
     CountDownLatch isRead = new CountDownLatch(1);
     keys.listener((index, refreshed) -> isRead.countDown());
     server.start();
-    assertThat(!showsKeys || isRead.await(60, SECONDS))
+    assertThat(isRead.await(60, SECONDS))
         .isTrue(); // Until the keys have been read, requests for a key get status 500.
   }
 
@@ -130,6 +131,60 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'a': 2}")).startsWith("403 ").contains("set api.kv: on");
     assertThat(send("DELETE", "shop/db", "").statusCode()).isEqualTo(403);
     assertThat(folder.resolve("shop/db.json")).content().contains("\"a\": 1");
+  }
+
+  private long headerIndex(String path) throws IOException, InterruptedException {
+    return send("GET", path, "").headers().firstValueAsLong("X-Consul-Index").orElseThrow();
+  }
+
+  @Test
+  void reportsReadsWhileKeysAreNotShown() throws Exception {
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    assertThat(send("GET", "fabio/config?recurse", "").statusCode()).isEqualTo(404);
+    assertThat(log.lines(Level.WARNING)).isEmpty();
+    stop();
+    start(/* showsKeys= */ false);
+    for (String path : List.of("fabio/config?recurse", "other", "config/shop?recurse", "shop/db")) {
+      assertThat(send("GET", path, "").statusCode()).isEqualTo(404);
+    }
+    // One report for missing keys, and one for published ones.
+    assertThat(log.lines(Level.WARNING))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("fabio/config", "api.kv"),
+            line -> assertThat(line).contains("config/shop", "api.kv"));
+  }
+
+  @Test
+  void indexesFit32BitsAndRiseAcrossRestarts() throws Exception {
+    long last = 0;
+    for (int restart = 0; restart < 5; restart++) {
+      assertThat(put("shop/db", "{'a': " + restart + "}")).isEqualTo("true");
+      assertThat(put("shop/db?cas=" + last, "{}")).isEqualTo("false");
+      long index = modifyIndex("shop/db");
+      assertThat(index).isBetween(last + 1, (long) Integer.MAX_VALUE).isEqualTo(headerIndex("shop/db"));
+      last = index;
+      stop();
+      start();
+    }
+  }
+
+  /** Some clients ignore a response whose index is lower than the one that they have sent. */
+  @Test
+  void aClientWithTheIndexOfAnEarlierReleaseSeesEachChange() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    long earlier = System.currentTimeMillis();
+    assertThat(put("shop/db?cas=" + earlier, "{}")).isEqualTo("false");
+    long first = headerIndex("shop/db?index=" + earlier);
+    assertThat(first).isGreaterThan(earlier);
+    assertThat(headerIndex("shop/db?wait=10ms&index=" + first)).isEqualTo(first);
+    assertThat(put("shop/db?cas=" + first, "{'a': 2}")).isEqualTo("true");
+    assertThat(put("shop/db?cas=" + first, "{'a': 3}")).isEqualTo("false");
+    long second = headerIndex("shop/db?index=" + first);
+    assertThat(second).isGreaterThan(first);
+    stop();
+    start();
+    assertThat(headerIndex("shop/db?index=" + second)).isGreaterThan(second);
+    assertThat(modifyIndex("shop/db?index=" + second)).isLessThan(Integer.MAX_VALUE);
   }
 
   @Test

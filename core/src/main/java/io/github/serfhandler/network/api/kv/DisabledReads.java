@@ -1,0 +1,55 @@
+package io.github.serfhandler.network.api.kv;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.kv.KvMapping;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.client.SafeText;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Reports reads of the key-value API while it is disabled, because clients take the response for a
+ * missing key and continue with their defaults. Thread-safe.
+ *
+ * <p>The report is a warning if the request names published configuration. Otherwise it is a note,
+ * because clients such as fabio read keys that most users never write.
+ */
+final class DisabledReads {
+  /** Less than the time for which {@code status} shows an incident. */
+  private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
+
+  private final Logger log;
+  private List<String> names = List.of();
+
+  /** The time of the last report, by whether it was a warning. */
+  private final Map<Boolean, Long> reportedAt = new HashMap<>();
+
+  DisabledReads(Logger log) {
+    this.log = log;
+  }
+
+  /** Sets the keys that the API would serve. */
+  synchronized void published(List<Key> keys) {
+    names = keys.stream().flatMap(key -> Stream.of(key.toString(), KvMapping.ALIAS_FOLDER + key)).toList();
+  }
+
+  /** Reports a request for a key, or for all keys that begin with it. */
+  synchronized void report(String key, boolean isPrefix) {
+    boolean exists = names.stream().anyMatch(one -> isPrefix ? one.startsWith(key) : one.equals(key));
+    long now = System.nanoTime();
+    if (now - reportedAt.getOrDefault(exists, now - INTERVAL_NANOS) >= INTERVAL_NANOS) {
+      reportedAt.put(exists, now);
+      String summary =
+          "an application has requested %s, but the key-value API is disabled; set api.kv: on"
+              .formatted(exists ? "published configuration" : "a key");
+      String message = "cannot serve the key %s: the key-value API is disabled; set api.kv: on".formatted(SafeText.quote(key));
+      log.log(Level.WARNING, new Incident(ProblemCode.KV_DISABLED, exists, summary, message));
+    }
+  }
+}
