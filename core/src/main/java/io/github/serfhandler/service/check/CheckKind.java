@@ -23,7 +23,12 @@ public enum CheckKind {
   /** Expects periodic status reports from the service itself. */
   TTL,
   /** Mirrors the checks of another service on this node. */
-  ALIAS;
+  ALIAS,
+  /**
+   * Always fails. It stands for a check that Consul accepts from an application, but that cannot
+   * run here. Its target is the reason.
+   */
+  UNUSABLE;
 
   /** The kinds that probe a server over the network. Their target is a single string. */
   public static final List<CheckKind> PROBING =

@@ -174,6 +174,10 @@ public final class CheckRunner implements Closeable {
       Owner owner,
       @Nullable InetSocketAddress advertised,
       Consumer<CheckResult> done) {
+    if (spec.kind() == CheckKind.UNUSABLE) {
+      done.accept(CheckResult.of(HealthStatus.CRITICAL, spec.target().get(0)));
+      return;
+    }
     Probe probe = spec.probe();
     if (probe != null) {
       ProbeRun traffic = new ProbeRun(spec, owner, probe, advertised, done);

@@ -31,45 +31,45 @@ import org.jspecify.annotations.Nullable;
  * The JSON object with which a Consul client registers a service or a check. Immutable.
  *
  * <p>As in Consul, field names ignore case and underscores, and {@code null} is treated as a
- * missing field. All methods throw an {@link IllegalArgumentException} for an invalid value.
+ * missing field. All methods throw an {@link IllegalArgumentException} for an invalid value. The
+ * exception is a check in a request that Consul would accept, because many applications exit if
+ * their registration is rejected. Such a check becomes {@link CheckKind#UNUSABLE}.
  */
 public final class RegistrationBody {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
   private static final List<String> PROGRAMS = List.of("Args", "Script", "ScriptArgs");
   private static final int MAX_ADDRESSES = 16;
 
-  /**
-   * Unsupported fields that are rejected, because ignoring them would change the meaning of the
-   * service or check.
-   */
+  /** The field with the reason of an unusable check. */
+  static final String UNUSABLE = "Unusable";
+
+  /** Unsupported fields, which cannot be ignored without changing the meaning of the service. */
   private static final List<String> UNSUPPORTED =
-      List.of(
-          "Connect",
-          "DockerContainerID",
-          "H2PING",
-          "Kind",
-          "OSService",
-          "Ports",
-          "Proxy",
-          "TCPUseTLS");
+      List.of("Connect", "DockerContainerID", "Kind", "Ports", "Proxy");
+
+  private static final List<String> UNSUPPORTED_CHECKS =
+      List.of("AliasNode", "H2PING", "OSService", "TCPUseTLS");
+
+  /** Where a body comes from. */
+  enum Source {
+    /** An application's request. */
+    REQUEST,
+    /** A definition that root has written, whose checks may run programs. */
+    DEFINITION,
+    OTHER
+  }
 
   private final Map<String, JsonValue> members = new HashMap<>();
 
-  /** Whether checks may run programs. */
-  private final boolean allowsPrograms;
+  private final Source source;
 
   public RegistrationBody(JsonObject object) {
-    this(object, /* allowsPrograms= */ false);
+    this(object, Source.OTHER);
   }
 
-  /**
-   * Wraps a JSON object and rejects unsupported fields.
-   *
-   * @param allowsPrograms whether checks may run programs; true only for definitions written by
-   *     root
-   */
-  RegistrationBody(JsonObject object, boolean allowsPrograms) {
-    this.allowsPrograms = allowsPrograms;
+  /** Wraps a JSON object and rejects unsupported fields. */
+  RegistrationBody(JsonObject object, Source source) {
+    this.source = source;
     object
         .members()
         .forEach(
@@ -79,28 +79,31 @@ public final class RegistrationBody {
               }
             });
     for (String name : PROGRAMS) {
-      if (isSet(name) && !allowsPrograms) {
+      if (isSet(name) && source != Source.DEFINITION) {
         throw new IllegalArgumentException(
             name
                 + ": a check that runs a program cannot be registered over HTTP; add the service to"
                 + " the settings of serf-handler (services)");
       }
     }
-    for (String name : UNSUPPORTED) {
+    reject(UNSUPPORTED);
+    if (source != Source.REQUEST) {
+      reject(UNSUPPORTED_CHECKS);
+    }
+  }
+
+  private void reject(List<String> unsupported) {
+    for (String name : unsupported) {
       if (isSet(name)) {
         throw new IllegalArgumentException(name + " is not supported: " + remedy(name));
       }
-    }
-    if (isSet("AliasNode")) {
-      throw new IllegalArgumentException(
-          "AliasNode is not supported, because an alias check can refer only to its own node; omit it, and specify a"
-              + " service of this node in AliasService");
     }
   }
 
   private static String remedy(String unsupported) {
     return switch (unsupported) {
       case "Connect", "Kind", "Proxy" -> "serf-handler has no service mesh; omit this field";
+      case "AliasNode" -> "omit it, and specify a service of this node in AliasService";
       case "Ports" -> "register a service for each port";
       default -> "use a check with " + probing() + " or TTL";
     };
@@ -113,7 +116,7 @@ public final class RegistrationBody {
   /** Reads the body of a request. */
   public static RegistrationBody of(byte[] json) {
     try {
-      return new RegistrationBody(JsonValue.parse(json).asObject());
+      return new RegistrationBody(JsonValue.parse(json).asObject(), Source.REQUEST);
     } catch (JsonException e) {
       throw new IllegalArgumentException(
           "Request decode failed: the body is not a JSON object: " + e.getMessage());
@@ -312,7 +315,7 @@ public final class RegistrationBody {
       String suffix = all.size() == 1 ? "" : ":" + (checks.size() + 1);
       try {
         checks.add(
-            new RegistrationBody(check.asObject(), allowsPrograms)
+            new RegistrationBody(check.asObject(), source)
                 .check(defaultId + suffix, defaultName));
       } catch (JsonException e) {
         throw new IllegalArgumentException("Check: " + e.getMessage());
@@ -323,6 +326,52 @@ public final class RegistrationBody {
 
   /** Returns the check that this body registers. */
   public CheckSpec check(String defaultId, String defaultName) {
+    String ownId = text("CheckID").isEmpty() ? text("ID") : text("CheckID");
+    String id = ownId.isEmpty() ? defaultId : ownId;
+    String name = text("Name").isEmpty() ? defaultName : text("Name");
+    if (source == Source.OTHER && isSet(UNUSABLE)) {
+      return unusable(id, name, text(UNUSABLE));
+    }
+    HealthStatus first = isSet("Status") ? status() : HealthStatus.PENDING;
+    Duration timeout = duration("Timeout");
+    try {
+      reject(UNSUPPORTED_CHECKS);
+      return usable(id, name, first, timeout.isZero() ? DEFAULT_TIMEOUT : timeout);
+    } catch (IllegalArgumentException e) {
+      if (source != Source.REQUEST || !isValidInConsul()) {
+        throw e;
+      }
+      return unusable(id, name, "the check is unusable: " + e.getMessage());
+    }
+  }
+
+  /** Consul requires only a target and an interval, and finds other faults when the check runs. */
+  private boolean isValidInConsul() {
+    boolean hasTarget =
+        isSet("H2PING")
+            || isSet("OSService")
+            || CheckKind.PROBING.stream().anyMatch(kind -> isSet(kind.name()));
+    return duration("TTL").isZero()
+        && (hasTarget ? duration("Interval").compareTo(Duration.ZERO) > 0 : isSet("AliasNode"));
+  }
+
+  private CheckSpec unusable(String id, String name, String reason) {
+    CheckSpec check =
+        new CheckSpec(
+            id,
+            name,
+            CheckKind.UNUSABLE,
+            List.of(FreeText.truncate(reason, CheckSpec.MAX_TEXT)),
+            CheckSpec.DEFAULT_INTERVAL,
+            DEFAULT_TIMEOUT,
+            CheckSpec.DEFAULT_RISE,
+            /* fall= */ 1,
+            duration("DeregisterCriticalServiceAfter"),
+            HealthStatus.PENDING);
+    return isSet("Separate") ? check.asSeparate() : check;
+  }
+
+  private CheckSpec usable(String id, String name, HealthStatus first, Duration timeout) {
     Map<CheckKind, List<String>> kinds = new EnumMap<>(CheckKind.class);
     for (CheckKind kind : CheckKind.PROBING) {
       if (isSet(kind.name())) {
@@ -336,7 +385,7 @@ public final class RegistrationBody {
     if (isSet("AliasService")) {
       kinds.put(CheckKind.ALIAS, List.of(text("AliasService")));
     }
-    if (allowsPrograms && PROGRAMS.stream().anyMatch(this::isSet)) {
+    if (source == Source.DEFINITION && PROGRAMS.stream().anyMatch(this::isSet)) {
       kinds.put(CheckKind.RUN, program());
     }
     if (kinds.size() != 1) {
@@ -353,15 +402,13 @@ public final class RegistrationBody {
       throw new IllegalArgumentException(
           "Invalid check: a check with " + kind.getKey() + " needs an Interval");
     }
-    Duration timeout = duration("Timeout");
-    String id = text("CheckID").isEmpty() ? text("ID") : text("CheckID");
     return new CheckSpec(
-        id.isEmpty() ? defaultId : id,
-        text("Name").isEmpty() ? defaultName : text("Name"),
+        id,
+        name,
         kind.getKey(),
         kind.getValue(),
         interval,
-        timeout.isZero() ? DEFAULT_TIMEOUT : timeout,
+        timeout,
         number("SuccessBeforePassing") > 0
             ? number("SuccessBeforePassing")
             : CheckSpec.DEFAULT_RISE,
@@ -369,7 +416,7 @@ public final class RegistrationBody {
             ? number("FailuresBeforeCritical")
             : CheckSpec.DEFAULT_FALL,
         duration("DeregisterCriticalServiceAfter"),
-        isSet("Status") ? status() : HealthStatus.PENDING,
+        first,
         options());
   }
 

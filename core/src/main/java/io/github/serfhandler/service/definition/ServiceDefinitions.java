@@ -201,7 +201,7 @@ public final class ServiceDefinitions {
       throw new IllegalArgumentException(
           SafeText.escape(key) + ": unknown key" + NameSuggestions.hint(key, known));
     }
-    return new RegistrationBody(definition, /* allowsPrograms= */ true);
+    return new RegistrationBody(definition, RegistrationBody.Source.DEFINITION);
   }
 
   private static List<String> unknown(JsonObject definition, Set<String> keys) {

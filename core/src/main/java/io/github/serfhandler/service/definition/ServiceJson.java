@@ -89,6 +89,8 @@ public final class ServiceJson {
       json.put("TTL", GoDuration.text(check.interval()));
     } else if (check.kind() == CheckKind.ALIAS) {
       json.put("AliasService", check.target().get(0));
+    } else if (check.kind() == CheckKind.UNUSABLE) {
+      json.put(RegistrationBody.UNUSABLE, check.target().get(0));
     } else {
       json.put("Args", JsonArray.ofTexts(hasSecrets ? check.target() : List.of()));
     }

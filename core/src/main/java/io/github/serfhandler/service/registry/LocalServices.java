@@ -1,5 +1,8 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.problem.ProblemCode;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
@@ -495,6 +498,16 @@ public final class LocalServices {
     changed();
   }
 
+  private static void reportExpiry(Registration one) {
+    if (one.service.checks().stream().anyMatch(check -> check.kind() == CheckKind.UNUSABLE)) {
+      // Its application may well be running, and nothing else would show that it is missing.
+      String summary = one + " was deregistered, because its check is unusable";
+      LOG.log(Level.WARNING, Incident.loss(ProblemCode.CHECK_CANNOT_RUN, summary, summary));
+    } else {
+      LOG.log(Level.INFO, one + " was unhealthy for too long and was deregistered");
+    }
+  }
+
   /**
    * Returns the checks that are due and marks them as running until {@link #finish}. Also fails
    * expired TTL checks and deregisters services that have failed for too long.
@@ -513,7 +526,7 @@ public final class LocalServices {
     for (Registration one : registrations.checked()) {
       isChanged |= checks.start(one, drained, due);
       if (checks.removalIn(one) == 0) {
-        LOG.log(Level.INFO, one + " was unhealthy for too long and was deregistered");
+        reportExpiry(one);
         boolean unused = registrar.remove(one.id());
       }
     }

@@ -181,6 +181,40 @@ class RegistrationApiTest {
     return services.services().get(0).service();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "'HTTP': '/q/health/live?key=secret' | is not a URL",
+        "'HTTP': 'localhost:8080/health' | is not a URL",
+        "'HTTP': 'http://user:secret@a/' | send the header Authorization",
+        "'HTTP': 'http://a/', 'Header': {'A': ['secret\\r\\n']} | line breaks",
+        "'HTTP': 'http://a/', 'TCP': 'a:1' | one of HTTP",
+        "'TCP': 'a' | HOST:PORT",
+        "'TCP': 'a:1', 'TCPUseTLS': true | TCPUseTLS is not supported",
+        "'GRPC': 'a' | HOST:PORT",
+        "'H2PING': 'a:1' | H2PING is not supported",
+        "'AliasNode': 'db1' | AliasNode is not supported"
+      })
+  void acceptsAndKeepsAnUnusableCheck(String fields, String reason, @TempDir Path folder)
+      throws Exception {
+    FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
+    services.open(files, folder);
+    String check = fields + ", 'Interval': '30s', 'Status': 'passing'}";
+    put("service/register", "{'Name': 'web', 'Port': 80, 'Check': {" + check + "}");
+    put("check/register", "{'Name': 'second', 'ServiceID': 'web', " + check);
+
+    assertThat(only().checks())
+        .hasSize(2)
+        .allSatisfy(one -> assertThat(one.target().get(0)).contains(reason).doesNotContain("secret"));
+    assertThat(send("GET", "/v1/agent/health/service/id/web", "").statusCode()).isEqualTo(503);
+    assertThat(log.lines()).hasSize(2).allMatch(line -> line.contains(reason));
+    LocalServices next = new LocalServices(Clock.systemUTC());
+    next.open(files, folder);
+    assertThat(next.services().get(0).service().checks()).isEqualTo(only().checks());
+  }
+
   @Test
   void registersAsSpringDoes() throws Exception {
     put(
@@ -779,14 +813,11 @@ class RegistrationApiTest {
         "service/register | {'Name':'web','Connect':{'Native':true}} | 400 | Connect is not",
         "service/register | {'Name':'web','Check':{'Args':['rm'],'Interval':'1s'}} | 400 | Args",
         "service/register | {'Name':'web','Check':{'script':'rm','Interval':'1s'}} | 400 | Script",
-        "service/register | {'Name':'web','Check':{'GRPC':'a','Interval':'1s'}} | 400 | HOST:PORT",
-        "service/register | {'Name':'web','Check':{'H2PING':'a:1','Interval':'1s'}} | 400 | H2PING is",
+        "service/register | {'Name':'web','Check':{'H2PING':'a:1'}} | 400 | H2PING is",
+        "service/register | {'Name':'web','Check':{'HTTP':'/','TTL':'1s'}} | 400 | one of HTTP",
+        "service/register | {'Name':'web','Check':{'Unusable':'text'}} | 400 | one of HTTP",
         "service/register | {'Name':'web','Check':{'UDP':'a:1','Interval':'1s'}} | 200 | ",
         "service/register | {'Name':'web','Check':{'GRPC':'a:1','Interval':'1s'}} | 200 | ",
-        "service/register | {'Name':'web','Check':{'HTTP':'http://u:p@a/','Interval':'1s'}} | 400"
-            + " | send the header Authorization",
-        "service/register | {'Name':'web','Check':{'HTTP':'http://a/','Interval':'1s','Header':"
-            + "{'A':['x\\r\\ny']}}} | 400 | line breaks",
         "service/register | {'Name':'web','Check':{'TCP':'a:1'}} | 400 | Interval",
         "service/register | {'Name':'web','Check':{'TTL':'soon'}} | 400 | Invalid TTL",
         "service/register | {'Name':'web','Check':{'TTL':'10ms'}} | 200 | ",
