@@ -164,6 +164,9 @@ public final class Cli {
         return help(command.name());
       }
       boolean isolated = command.isIsolated(arguments.options);
+      if (isolated) {
+        arguments.settings.put(SettingsLoader.DEVELOPMENT, "");
+      }
       Settings settings = settings(command, command.settings(), arguments.settings, isolated);
       loaded = settings;
       if (settings.get(SettingsTable.RPC_AUTH).isPresent()) {

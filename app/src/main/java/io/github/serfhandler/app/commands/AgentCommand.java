@@ -37,11 +37,6 @@ import org.jspecify.annotations.Nullable;
  * date until it is stopped.
  */
 final class AgentCommand {
-  private static final int DNS_PORT = 8600;
-
-  /** The default port of Consul's HTTP API, where Consul clients expect it. */
-  private static final int API_PORT = 8500;
-
   private static final Duration DEV_START_LIMIT = Duration.ofSeconds(20);
 
   private static final Setting<Boolean> DEV =
@@ -49,6 +44,8 @@ final class AgentCommand {
   private static final Setting<Integer> NODES =
       Setting.option(
           "--nodes", ValueTypes.integer(1, 9), "1", "number of Serf agents that --dev starts");
+  private static final Setting<Boolean> EMPTY =
+      Setting.ofSwitch("--empty", "with --dev: no example services, and a temporary directory");
   private static final Setting<Boolean> ONCE =
       Setting.ofSwitch("--once", "update the generated files once and exit");
   private static final Setting<Boolean> CHECK =
@@ -64,7 +61,7 @@ final class AgentCommand {
             "agent",
             "runs the daemon: service discovery, configuration and event handlers",
             invocation -> run(invocation, providers))
-        .options(DEV, NODES, ONCE, CHECK)
+        .options(DEV, NODES, EMPTY, ONCE, CHECK)
         .settings("*")
         // --dev must ignore the installed settings, which name the real Serf agent, directory and
         // peers.
@@ -74,8 +71,10 @@ final class AgentCommand {
   private static int run(Invocation invocation, List<HandlerProvider> providers)
       throws IOException, InterruptedException {
     boolean isDev = invocation.value(DEV);
-    if (!isDev && invocation.given(NODES).isPresent()) {
-      throw new UsageException("--nodes requires --dev; add --dev or remove --nodes");
+    for (Setting<?> option : List.of(NODES, EMPTY)) {
+      if (!isDev && invocation.given(option).isPresent()) {
+        throw new UsageException("%1$s requires --dev; add --dev or remove %1$s".formatted(option.flag()));
+      }
     }
     if (isDev && isFlag(invocation.settings(), SettingsTable.RPC_AUTH)) {
       throw new UsageException(
@@ -113,7 +112,10 @@ final class AgentCommand {
       StopSignal stop)
       throws IOException, InterruptedException {
     Settings settings =
-        cluster == null ? invocation.settings() : withPrivatePorts(invocation.settings(), cluster);
+        cluster == null ? invocation.settings() : DevSettings.of(invocation.settings(), cluster);
+    if (cluster != null) {
+      DevSettings.warnings(settings, System.getenv()).forEach(invocation::warn);
+    }
     if (invocation.value(ONCE)) {
       invocation.err().print(cluster == null ? "" : Welcome.text(settings, cluster, true));
       return MembersCommand.run(invocation, settings);
@@ -123,6 +125,7 @@ final class AgentCommand {
     } else {
       CompletableFuture<Void> unused = cluster.first().onExit().thenRun(stop::request);
       startHandlers(cluster);
+      Welcome.saveEnvironment(settings);
     }
     int status =
         Daemon.run(
@@ -139,42 +142,17 @@ final class AgentCommand {
     return status;
   }
 
-  /**
-   * Returns settings that point to the first private Serf agent and enable the DNS server and the
-   * HTTP API.
-   */
-  private static Settings withPrivatePorts(Settings settings, DevCluster cluster)
-      throws IOException {
-    InetSocketAddress agent = cluster.nodes().get(0).rpcAddr();
-    // Derive the ports from the RPC address, so that clusters that start concurrently try different
-    // ports.
-    InetSocketAddress usual =
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
-    int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
-    Settings own = settings.withRpcAddr(agent, "--dev");
-    // The example services have no listeners, so disable reachability checks.
-    if (own.get(SettingsTable.USES).isEmpty()) {
-      own = own.with(SettingsTable.USES, List.of(), "--dev");
-    }
-    own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
-    return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
-  }
-
-  /** Sets a listen address to a free loopback port, unless it is already configured. */
-  private static Settings withPort(Settings own, Setting<InetSocketAddress> listen, int port)
-      throws IOException {
-    return own.get(listen).isPresent()
-        ? own
-        : own.with(listen, DevCluster.freeAddress(port), "--dev");
-  }
-
   private static DevCluster start(Invocation invocation, StopSignal stop)
       throws IOException, InterruptedException {
     Settings settings = invocation.settings();
-    if (!invocation.value(ONCE)) { // Fail early if another daemon uses the directory.
-      Path confDir = settings.value(SettingsTable.CONF_DIR);
-      AgentLock.acquire(confDir, (level, text) -> {}, stop::requested).close();
+    if (!DevSettings.isThrowaway(settings, invocation.value(EMPTY))) {
+      if (!invocation.value(ONCE)) { // Fail early if another daemon uses the directory.
+        Path confDir = settings.value(SettingsTable.CONF_DIR);
+        AgentLock.acquire(confDir, (level, text) -> {}, stop::requested).close();
+      }
+      DevSettings.requireOwnDirectory(settings);
     }
+    List<String> products = invocation.value(EMPTY) ? DevSettings.products(settings) : List.of();
     // Accept only the flag: an address in the --config file refers to this machine's real Serf
     // agent.
     Optional<InetSocketAddress> rpcAddr =
@@ -182,7 +160,7 @@ final class AgentCommand {
             .get(SettingsTable.RPC_ADDR)
             .filter(address -> isFlag(settings, SettingsTable.RPC_ADDR));
     return DevCluster.start(
-        rpcAddr, invocation.value(NODES), DEV_START_LIMIT, System.getenv(), stop::requested);
+        rpcAddr, invocation.value(NODES), products, DEV_START_LIMIT, System.getenv(), stop::requested);
   }
 
   /**

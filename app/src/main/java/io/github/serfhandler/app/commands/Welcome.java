@@ -12,6 +12,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.FileSpec;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,6 +86,11 @@ final class Welcome {
           "cat " + ShellWord.of(settings.value(SettingsTable.CONF_DIR) + "/services.json"));
     }
     commands.add(program + " services");
+    String api = settings.text(SettingsTable.API_LISTEN);
+    if (!cluster.hasExamples()) {
+      commands.add("curl -X PUT -d hello http://" + api + "/v1/kv/greeting");
+      return commands;
+    }
     InetSocketAddress dns = settings.value(SettingsTable.DNS_LISTEN);
     if (exists("dig")) {
       commands.add(
@@ -92,7 +98,6 @@ final class Welcome {
               .formatted(
                   dns.getHostString(), dns.getPort(), settings.value(SettingsTable.DNS_DOMAIN)));
     }
-    String api = settings.text(SettingsTable.API_LISTEN);
     commands.add(
         (exists("curl") ? "curl" : "wget -qO-") + " http://" + api + "/v1/catalog/services");
     commands.add(program + " tags add shop/cache:6379");
@@ -107,6 +112,17 @@ final class Welcome {
   /** Returns whether a program is installed. A minimal system has neither dig nor curl. */
   private static boolean exists(String program) {
     return Executables.find(program, System.getenv()).isPresent();
+  }
+
+  /**
+   * In the container image, saves the shell commands that point other commands to the development
+   * node. The image's entrypoint names the file, and the launcher reads it.
+   */
+  static void saveEnvironment(Settings settings) throws IOException {
+    String file = System.getenv("_SERF_HANDLER_DEV_ENVIRONMENT");
+    if (file != null) {
+      Files.write(Path.of(file), environment(settings));
+    }
   }
 
   private static List<String> environment(Settings settings) {

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * A private cluster of 1 to 9 real Serf agents on the loopback interface. Thread-safe.
  *
  * <p>It is isolated from every other Serf agent. Its RPC ports are free ports from 17373 upwards,
- * never Serf's 7373, where other programs expect this machine's Serf agent. Each Serf agent gossips
- * on its own loopback address ({@code 127.0.0.11} and up), without mDNS, and with a key unique to
- * this cluster.
+ * never Serf's 7373, where other programs expect this machine's Serf agent. The first Serf agent gossips
+ * on {@code 127.0.0.1}, so that its services may listen there, and the others on {@code 127.0.0.12}
+ * and up. They use no mDNS, and a key unique to this cluster.
  *
  * <p>Configuration files and logs are kept in a temporary directory that only this user can read.
  * {@link #close} removes it.
@@ -35,12 +35,16 @@ public final class DevCluster implements AutoCloseable {
   /** The preferred RPC port of the first Serf agent. */
   public static final int FIRST_RPC_PORT = 17373;
 
+  /** The name of the first node. */
+  public static final String FIRST = "dev1";
+
   private static final int FIRST_GOSSIP_PORT = 17946;
 
   private static final int MAX_PORTS = 200;
   private static final int POLL_MILLIS = 20;
 
   private final Path serf;
+  private final List<String> products;
   private final Map<String, String> environment;
   private final BooleanSupplier cancelled;
   private final long deadline;
@@ -51,9 +55,10 @@ public final class DevCluster implements AutoCloseable {
   private @Nullable InetSocketAddress firstGossip;
 
   private DevCluster(
-      Path serf, Map<String, String> environment, Duration timeout, BooleanSupplier cancelled)
+      Path serf, List<String> products, Map<String, String> environment, Duration timeout, BooleanSupplier cancelled)
       throws IOException {
     this.serf = serf;
+    this.products = products;
     this.environment = environment;
     this.cancelled = cancelled;
     this.deadline = System.nanoTime() + timeout.toNanos();
@@ -68,6 +73,7 @@ public final class DevCluster implements AutoCloseable {
    *
    * @param rpcAddr the RPC address of the first Serf agent, resolved or not; by default a free port
    * @param nodes the number of Serf agents, 1 to 9
+   * @param products the products of all nodes, which then have no services; none for the examples
    * @param timeout the total time allowed for starting all of them
    * @param environment the environment variables used to find programs
    * @param cancelled whether to give up
@@ -77,6 +83,7 @@ public final class DevCluster implements AutoCloseable {
   public static DevCluster start(
       Optional<InetSocketAddress> rpcAddr,
       int nodes,
+      List<String> products,
       Duration timeout,
       Map<String, String> environment,
       BooleanSupplier cancelled)
@@ -88,7 +95,7 @@ public final class DevCluster implements AutoCloseable {
                 () ->
                     new IOException(
                         "serf is not installed; --dev needs it. Run: apt-get install serf"));
-    DevCluster cluster = new DevCluster(serf, environment, timeout, cancelled);
+    DevCluster cluster = new DevCluster(serf, products, environment, timeout, cancelled);
     try {
       int port = FIRST_RPC_PORT;
       for (int number = 1; number <= nodes; number++) {
@@ -127,7 +134,13 @@ public final class DevCluster implements AutoCloseable {
     return List.copyOf(agents);
   }
 
-  Path directory() {
+  /** Returns whether the nodes announce example services. */
+  public boolean hasExamples() {
+    return products.isEmpty();
+  }
+
+  /** Returns the temporary directory. */
+  public Path directory() {
     return directory;
   }
 
@@ -159,9 +172,10 @@ public final class DevCluster implements AutoCloseable {
   private int startAgent(int number, @Nullable InetSocketAddress wanted, int port)
       throws IOException, InterruptedException {
     InetSocketAddress rpc = wanted != null ? wanted : freeAddress(loopback(1), port);
-    InetSocketAddress gossip = freeAddress(loopback(10 + number), FIRST_GOSSIP_PORT);
+    InetSocketAddress gossip = freeAddress(loopback(number == 1 ? 1 : 10 + number), FIRST_GOSSIP_PORT);
     String name = "dev" + number;
-    String config = ChildAgent.config(name, tags(number), gossip, rpc, encryptKey, firstGossip);
+    Map<String, String> tags = hasExamples() ? tags(number) : Map.of("products", String.join(":", products));
+    String config = ChildAgent.config(name, tags, gossip, rpc, encryptKey, firstGossip);
     ChildAgent agent = ChildAgent.start(serf, name, rpc, config, directory, environment);
     agents.add(agent);
     while (!agent.isRunning()) {
@@ -189,7 +203,7 @@ public final class DevCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the tags of a node. The first node, whose view the files show, belongs to shop and can
+   * Returns the tags of a node with example services. The first node, whose view the files show, belongs to shop and can
    * observe the service {@code public} of blog.
    */
   static Map<String, String> tags(int number) {

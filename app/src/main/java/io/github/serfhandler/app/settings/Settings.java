@@ -51,6 +51,11 @@ public final class Settings {
     return loader.reload();
   }
 
+  /** Returns whether these are the settings of {@code agent --dev}. */
+  public boolean isDevelopment() {
+    return loader.isDevelopment();
+  }
+
   /** Returns the {@link SettingsLoader#fileVersion} that was read; empty if there is no file. */
   public String fileVersion() {
     return loader.files.version;

@@ -34,6 +34,9 @@ public final class SettingsLoader {
   /** The settings file of the installed service, which all commands read by default. */
   public static final Path DEFAULT_FILE = Path.of("/etc/serf-handler/serf-handler.yml");
 
+  /** The flag that marks the settings of a development node. */
+  public static final String DEVELOPMENT = "--dev";
+
   final Map<String, String> environment;
   private final Map<String, String> flags;
   private final @Nullable Path defaultFile;
@@ -114,6 +117,10 @@ public final class SettingsLoader {
       List<Setting<?>> used,
       boolean acceptsInsecureFile) {
     return new SettingsLoader(environment, flags, defaultFile, used, acceptsInsecureFile).load();
+  }
+
+  boolean isDevelopment() {
+    return flags.containsKey(DEVELOPMENT);
   }
 
   /** Reads everything again; see {@link Settings#reload}. */
@@ -378,7 +385,8 @@ public final class SettingsLoader {
     if (used.contains(SettingsTable.API_TOKEN)
         && value(SettingsTable.API_LISTEN) instanceof InetSocketAddress address
         && value(SettingsTable.API_TOKEN) == null
-        && !isLoopback(address)) {
+        && !isLoopback(address)
+        && !(isDevelopment() && flags.containsKey(SettingsTable.API_LISTEN.flag()))) {
       problem(
           SettingsTable.API_LISTEN,
           "api.listen: other machines can reach this address, so the API requires a token; write one to a file and set api.token_file, or listen at 127.0.0.1");

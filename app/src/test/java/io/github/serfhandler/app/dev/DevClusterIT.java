@@ -66,7 +66,7 @@ class DevClusterIT {
     try (Listener first = Listener.from(loopback, DevCluster.FIRST_RPC_PORT);
         Listener second = Listener.from(loopback, DevCluster.FIRST_RPC_PORT);
         DevCluster cluster =
-            DevCluster.start(Optional.empty(), 2, LIMIT, System.getenv(), () -> false)) {
+            DevCluster.start(Optional.empty(), 2, List.of(), LIMIT, System.getenv(), () -> false)) {
       for (ChildAgent node : cluster.nodes()) {
         assertThat(node.rpcAddr()).isNotIn(first.address(), second.address());
         awaitMembers(node.rpcAddr(), 2);
@@ -102,7 +102,7 @@ class DevClusterIT {
         };
     Map<String, String> environment = Map.of("PATH", folder + ":" + System.getenv("PATH"));
     assertThatThrownBy(
-            () -> DevCluster.start(Optional.of(rpc), 1, LIMIT, environment, whileStarting))
+            () -> DevCluster.start(Optional.of(rpc), 1, List.of(), LIMIT, environment, whileStarting))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("address already in use");
     assertThat(others).hasSize(1);
@@ -113,7 +113,7 @@ class DevClusterIT {
 
   /** Two private clusters that start at the same time find the same ports free. */
   @ParameterizedTest
-  @CsvSource({"127.0.0.1, 17373, false", "127.0.0.11, 17946, true"})
+  @CsvSource({"127.0.0.1, 17373, false", "127.0.0.1, 17946, true"})
   void takesOtherPortsIfAnotherProgramWasFaster(String host, int port, boolean hasRpcAddr)
       throws Exception {
     waitForTheOtherProgram();
@@ -134,7 +134,7 @@ class DevClusterIT {
             DevCluster.start(
                 hasRpcAddr ? Optional.of(rpc(7)) : Optional.empty(),
                 2,
-                LIMIT,
+                List.of(), LIMIT,
                 Map.of("PATH", folder + ":" + System.getenv("PATH")),
                 whileStarting);
         Listener other = others.get(0)) {
@@ -182,7 +182,7 @@ class DevClusterIT {
   private static void startWith(Path path, InetSocketAddress rpc)
       throws IOException, InterruptedException {
     Map<String, String> environment = Map.of("PATH", path.toString());
-    DevCluster.start(Optional.of(rpc), 1, LIMIT, environment, () -> false).close();
+    DevCluster.start(Optional.of(rpc), 1, List.of(), LIMIT, environment, () -> false).close();
   }
 
   @Test
@@ -209,7 +209,7 @@ class DevClusterIT {
 
   private static DevCluster start(InetSocketAddress rpc, int nodes, BooleanSupplier cancelled)
       throws IOException, InterruptedException {
-    return DevCluster.start(Optional.of(rpc), nodes, LIMIT, System.getenv(), cancelled);
+    return DevCluster.start(Optional.of(rpc), nodes, List.of(), LIMIT, System.getenv(), cancelled);
   }
 
   /** Returns an address that no other test run uses. */

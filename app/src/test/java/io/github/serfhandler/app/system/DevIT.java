@@ -6,13 +6,18 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.testkit.FakeAgent;
+import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assumptions;
@@ -139,6 +144,82 @@ class DevIT {
       assertThat(program.err())
           .endsWith("because the Serf agent dev1 exited; run the command again\n");
     }
+  }
+
+  /** Sends a request with curl, and returns the status and the body. */
+  private String curl(int port, String path, String options) {
+    String url = "http://127.0.0.1:" + port + path;
+    PackagedProgram curl = programs.shell(temp, "curl -s -m 60 -w '%{http_code}' " + options + " '" + url + "' || :");
+    assertThat(curl.status()).isZero();
+    return curl.out();
+  }
+
+  private PackagedProgram startEmpty(int port, String... options) {
+    List<String> args = new ArrayList<>(List.of("agent", "--dev", "--empty", "--api-listen=127.0.0.1:" + port));
+    args.addAll(List.of(options));
+    PackagedProgram program =
+        programs.start(
+            child -> child.directory(temp.toFile()).environment().put("SERF_HANDLER_API_KV", "off"),
+            args.toArray(String[]::new));
+    Waiting.until("the node", () -> assertThat(curl(port, "/health/ready", "")).endsWith("200"));
+    return program;
+  }
+
+  @Test
+  void anEmptyNodeServesAnApplicationAndKeepsNothing() {
+    int port = FreePort.find();
+    PackagedProgram program = startEmpty(port);
+    assertThat(curl(port, "/v1/catalog/services?dc=dc1", "")).isEqualTo("{}200");
+    assertThat(curl(port, "/v1/kv/foo", "-X PUT -d bar")).isEqualTo("true200");
+    assertThat(curl(port, "/v1/kv/foo?raw", "-H 'Host: host.docker.internal'")).isEqualTo("bar200");
+    assertThat(curl(port, "/v1/kv/foo", "-X DELETE -H 'Host: example.com'")).endsWith("403");
+    assertThat(curl(port, "/v1/kv/foo", "-X DELETE -H 'Origin: http://example.com'")).endsWith("403");
+    String register = "-X PUT -d '{\"Name\": \"app\", \"Port\": 8080}'";
+    assertThat(curl(port, "/v1/agent/service/register", register)).isEqualTo("200");
+    assertThat(curl(port, "/v1/catalog/service/app", "")).contains("\"ServiceAddress\":\"127.0.0.1\"");
+    assertThat(program.terminate()).isZero();
+    assertThat(program.err()).contains("--dev ignores SERF_HANDLER_API_KV").doesNotContain("everyone");
+    Matcher files = Pattern.compile("Files: (.*)/dev1/").matcher(program.err());
+    assertThat(files.find()).isTrue();
+    assertThat(Path.of(files.group(1))).doesNotExist();
+    assertThat(temp).isEmptyDirectory();
+  }
+
+  @Test
+  void requiresATokenIfOneIsSet() {
+    int port = FreePort.find();
+    String token = UUID.randomUUID().toString();
+    PackagedProgram program = startEmpty(port, "--products=shop", "--api-token=" + token);
+    assertThat(curl(port, "/v1/kv/shop/db", "-X PUT -d {}")).endsWith("403");
+    assertThat(curl(port, "/v1/kv/shop/db?token=" + token, "-X PUT -d {}")).isEqualTo("true200");
+    assertThat(curl(port, "/v1/catalog/datacenters?token=" + token, "")).isEqualTo("[\"shop\"]200");
+    assertThat(program.terminate()).isZero();
+  }
+
+  @Test
+  void listensBeyondLoopbackOnlyIfAnOptionSaysSo() throws IOException {
+    Path file = Files.writeString(temp.resolve("settings.yml"), "api.listen: 0.0.0.0:8500\n");
+    String listen = "--api-listen=0.0.0.0:8500";
+    assertThat(programs.run("agent", "--check", "--dev", listen).status()).isZero();
+    assertThat(programs.run("agent", "--check", listen).status()).isEqualTo(2);
+    assertThat(programs.run("agent", "--check", "--dev", "--config=" + file).status()).isEqualTo(2);
+  }
+
+  @Test
+  void doesNotStartInTheDirectoryOfAStoppedNode() {
+    ConfDir conf = conf();
+    try (FakeAgent serf = FakeAgent.start()) {
+      serf.members(FakeMember.named("test1").withTag("products", "p"));
+      PackagedProgram real = programs.start("agent", "--rpc-addr=" + serf.rpcAddr(), conf.option());
+      Waiting.until("the known nodes", () -> assertThat(conf.file(".serf-handler/nodes.json")).exists());
+      assertThat(real.terminate()).isZero();
+    }
+    for (Path directory : List.of(conf.folder(), conf.file("conf"))) {
+      PackagedProgram dev = programs.run("agent", "--dev", "--once", "--conf-dir=" + directory);
+      assertThat(dev.status()).isEqualTo(1);
+      assertThat(dev.err()).contains("holds the data of the node");
+    }
+    assertThat(conf.text("services.json")).doesNotContain("dev1");
   }
 
   @Test

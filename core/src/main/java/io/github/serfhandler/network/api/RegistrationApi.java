@@ -10,6 +10,8 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.filter.Filter;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
@@ -80,6 +82,7 @@ public final class RegistrationApi implements AutoCloseable {
   private final LocalResponses answers;
   private final HostNames names;
   private final System.Logger log;
+  private volatile boolean isDevelopment;
   private volatile Supplier<CompletionStage<?>> served =
       () -> CompletableFuture.completedFuture(null);
 
@@ -119,8 +122,12 @@ public final class RegistrationApi implements AutoCloseable {
     served = next;
   }
 
-  /** Adds the endpoints to a server. Only local clients may make changes. */
+  /**
+   * Adds the endpoints to a server. Only local clients may make changes, except on a development
+   * node.
+   */
   public void addTo(HttpServer server) {
+    isDevelopment = server.isDevelopment();
     services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
     names.startRefreshing();
     addChangesTo(server::route);
@@ -212,8 +219,8 @@ public final class RegistrationApi implements AutoCloseable {
             .thenCompose(isShown -> saved);
   }
 
-  private static void requireLocal(ServerRequest request) {
-    if (!request.client().isLoopbackAddress()) {
+  private void requireLocal(ServerRequest request) {
+    if (!request.client().isLoopbackAddress() && !isDevelopment) {
       throw new HttpException(
           403,
           "only programs on this machine can register; use the loopback address or api.socket");
@@ -346,6 +353,7 @@ public final class RegistrationApi implements AutoCloseable {
       CompletableFuture<String> saved =
           services.saving(
               () -> services.registrar().register(service, owner(sender)), SAVE_TIMEOUT);
+      registered.checks().forEach(this::reportIfUnusable);
       if (service.details().isUnresolved()) {
         warnOnce(
             "%s will not be announced until its Address %s can be resolved"
@@ -395,6 +403,12 @@ public final class RegistrationApi implements AutoCloseable {
     }
   }
 
+  private void reportIfUnusable(CheckSpec check) {
+    if (check.kind() == CheckKind.UNUSABLE) {
+      warnOnce(SafeText.quote(check.id()) + " stays critical; " + check.target().get(0));
+    }
+  }
+
   private void warnOnce(String found) {
     if (reported.size() < MAX_REPORTS && reported.add(found)) {
       log.log(Level.WARNING, "the registration of " + found);
@@ -425,10 +439,9 @@ public final class RegistrationApi implements AutoCloseable {
               .formatted(quote(service), unknownService(400, service).getMessage()));
     }
     String name = body.text("Name");
-    services
-        .registrar()
-        .addCheck(
-            service, body.check(name.isEmpty() ? "service:" + service : name, name), by(request));
+    CheckSpec check = body.check(name.isEmpty() ? "service:" + service : name, name);
+    services.registrar().addCheck(service, check, by(request));
+    reportIfUnusable(check);
     reportUnknown(request, /* isCheck= */ true);
   }
 

@@ -177,6 +177,7 @@ public final class HttpServer implements AutoCloseable {
 
   private final @Nullable ApiToken token;
   private boolean onlyLocal;
+  private volatile boolean isDevelopment;
   private final int maxConnections;
   private final LongPolls waiting;
 
@@ -334,7 +335,20 @@ public final class HttpServer implements AutoCloseable {
    * differently at any time.
    */
   public void requireTokenForOthers() {
-    onlyLocal = token == null;
+    onlyLocal = token == null && !isDevelopment;
+  }
+
+  /**
+   * Makes this the server of a development node. Without a token, it trusts every client, on any
+   * address. Call it before adding routes.
+   */
+  public void openForDevelopment() {
+    isDevelopment = true;
+  }
+
+  /** Returns whether {@link #openForDevelopment} was called. */
+  public boolean isDevelopment() {
+    return isDevelopment;
   }
 
   /**
@@ -554,7 +568,7 @@ public final class HttpServer implements AutoCloseable {
           connection(request) instanceof SocketConnector.Connection local
               ? local.sender()
               : Sender.UNKNOWN;
-      return token != null && !sender.trusted() && token.authenticates(request, query)
+      return !sender.trusted() && (token == null ? isDevelopment : token.authenticates(request, query))
           ? sender.withToken()
           : sender;
     }
@@ -682,7 +696,8 @@ public final class HttpServer implements AutoCloseable {
           && host != null
           && !ADDRESS.matcher(host).matches()
           && host.indexOf('.') >= 0
-          && !host.endsWith(".localhost")) {
+          && !host.endsWith(".localhost")
+          && !(isDevelopment && host.endsWith(".internal"))) { // As in host.docker.internal.
         throw new HttpException(
             403,
             "unknown host name; use localhost or an IP address, or set a token "

@@ -119,6 +119,9 @@ final class ApiService implements PortService {
                 HttpServer.TIMEOUT,
                 Factories.apiCertificate(settings)),
             LOG);
+    if (settings.isDevelopment()) {
+      server.openForDevelopment();
+    }
     this.reasons = clusterMonitor.reasons();
     this.api =
         new ConsulApi(

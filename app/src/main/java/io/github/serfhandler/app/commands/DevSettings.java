@@ -1,0 +1,128 @@
+package io.github.serfhandler.app.commands;
+
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.dev.DevCluster;
+import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.client.SafeText;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.nio.file.Path;
+import io.github.serfhandler.app.cli.FailedException;
+
+/** Derives the settings of a development node from those that the user has given. Stateless. */
+final class DevSettings {
+  private static final int DNS_PORT = 8600;
+
+  /** The default port of Consul's HTTP API, where Consul clients expect it. */
+  private static final int API_PORT = 8500;
+
+
+  /** The variables that the launcher applies. */
+  private static final Set<String> LAUNCHER = Set.of("SERF_HANDLER_HEAP", "SERF_HANDLER_JAVA_HOME");
+
+  private DevSettings() {}
+
+  /**
+   * Returns settings that point to the first private Serf agent, and enable the DNS server, the
+   * HTTP API and its keys.
+   */
+  static Settings of(Settings settings, DevCluster cluster)
+      throws IOException {
+    InetSocketAddress agent = cluster.nodes().get(0).rpcAddr();
+    // Derive the ports from the RPC address, so that clusters that start concurrently try different
+    // ports.
+    InetSocketAddress usual =
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
+    int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
+    Settings own = settings.withRpcAddr(agent, "--dev");
+    // The example services have no listeners, so disable reachability checks.
+    if (own.get(SettingsTable.USES).isEmpty()) {
+      own = own.with(SettingsTable.USES, List.of(), "--dev");
+    }
+    if (isDefault(own, SettingsTable.API_KV)) {
+      own = own.with(SettingsTable.API_KV, true, "--dev");
+    }
+    if (isThrowaway(own, !cluster.hasExamples())) {
+      own = own.with(SettingsTable.CONF_DIR, cluster.directory().resolve(DevCluster.FIRST), "--dev");
+    }
+    own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
+    return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
+  }
+
+  /** Sets a listen address to a free loopback port, unless it is already configured. */
+  private static Settings withPort(Settings own, Setting<InetSocketAddress> listen, int port)
+      throws IOException {
+    return own.get(listen).isPresent()
+        ? own
+        : own.with(listen, DevCluster.freeAddress(port), "--dev");
+  }
+
+
+  /** Returns the products of an empty node. The default is Consul's default datacenter. */
+  static List<String> products(Settings settings) {
+    List<String> named = new ArrayList<>(settings.get(SettingsTable.PRODUCTS).orElse(List.of()));
+    named.remove("*");
+    return named.isEmpty() ? List.of("dc1") : named;
+  }
+
+  /** Returns whether the node's data is deleted when it stops. */
+  static boolean isThrowaway(Settings settings, boolean isEmpty) {
+    return isEmpty && isDefault(settings, SettingsTable.CONF_DIR);
+  }
+
+  private static boolean isDefault(Settings settings, Setting<?> setting) {
+    return settings.origin(setting).source() == Origin.Source.DEFAULT;
+  }
+
+  /**
+   * Fails if a real node keeps its data in the directory, even if that node is stopped. In its
+   * parent, the directory would appear as a product.
+   */
+  static void requireOwnDirectory(Settings settings) {
+    Path own = settings.value(SettingsTable.CONF_DIR).toAbsolutePath().normalize();
+    for (Path directory : List.of(own, Objects.requireNonNullElse(own.getParent(), own))) {
+      String owner =
+          new AgentClient(settings.with(SettingsTable.CONF_DIR, directory, "--dev")).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse).self();
+      if (!owner.isEmpty() && !owner.equals(DevCluster.FIRST)) {
+        throw new FailedException(
+            "cannot start a development node in %s: %s holds the data of the node %s; choose another directory with --conf-dir"
+                .formatted(own, directory, SafeText.quote(owner)));
+      }
+    }
+  }
+
+  /** Returns the warnings about ignored variables, and about an API that is open to the network. */
+  static List<String> warnings(Settings settings, Map<String, String> environment) {
+    List<String> warnings = new ArrayList<>();
+    List<String> ignored =
+        environment.entrySet().stream()
+            .filter(one -> !one.getValue().isEmpty() && !LAUNCHER.contains(one.getKey()))
+            .map(Map.Entry::getKey)
+            .filter(name -> name.startsWith("SERF_HANDLER_") || name.startsWith("SERF_RPC_"))
+            .sorted()
+            .toList();
+    if (!ignored.isEmpty()) {
+      warnings.add(
+          "--dev ignores %s, because the environment may describe a real node; use options instead, such as --products=shop"
+              .formatted(SafeText.escape(String.join(", ", ignored))));
+    }
+    InetSocketAddress api = settings.value(SettingsTable.API_LISTEN);
+    InetAddress host = new InetSocketAddress(api.getHostString(), 0).getAddress();
+    if (settings.get(SettingsTable.API_TOKEN).isEmpty() && (host == null || !host.isLoopbackAddress())) {
+      warnings.add(
+          "everyone who can reach %s can change this development node; to restrict that, add --api-token-file"
+              .formatted(settings.text(SettingsTable.API_LISTEN)));
+    }
+    return warnings;
+  }
+}
