@@ -121,7 +121,7 @@ class YamlReader {
       @Override
       protected MappingNode asMappingNode(Node node) {
         MappingNode source = super.asMappingNode(node);
-        merged += source.getValue().size();
+        merged += 1 + source.getValue().size();
         if (merged > 1_000_000) {
           throw rejected(node, "merge keys (<<) copy more than a million fields; use fewer");
         }

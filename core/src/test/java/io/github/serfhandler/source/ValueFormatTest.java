@@ -433,9 +433,10 @@ class ValueFormatTest {
         .startsWith("has 1048577 bytes; the maximum is 1048576 (1 MiB)");
   }
 
-  @Test
-  void rejectsAliasesThatGrowExponentially() {
-    StringBuilder text = new StringBuilder("a0: &a0 [lol, lol, lol]\n");
+  @ParameterizedTest
+  @ValueSource(strings = {"[lol, lol, lol]", "[]", "{}", "''"})
+  void rejectsAliasesThatGrowExponentially(String value) {
+    StringBuilder text = new StringBuilder("a0: &a0 " + value + "\n");
     for (int i = 1; i < 40; i++) {
       String one = "*a" + (i - 1);
       text.append("a" + i + ": &a" + i + " [" + one + ", " + one + ", " + one + "]\n");
@@ -530,6 +531,13 @@ class ValueFormatTest {
     } catch (MalformedURLException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  @Test
+  void limitsMergeKeysThatCopyEmptyMappingsOrThemselves() {
+    String empty = "a: &a [&e {}" + ", *e".repeat(2000) + "]\nb:\n" + "- <<: *a\n".repeat(2000);
+    assertThat(List.of(reason(empty), reason("a: &a {<<: *a}")))
+        .allMatch(reason -> reason.contains("merge keys (<<)"));
   }
 
   @Test

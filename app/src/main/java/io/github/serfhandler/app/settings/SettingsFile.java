@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.LoadSettingsBuilder;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.ReaderException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
@@ -21,6 +21,8 @@ import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 import org.snakeyaml.engine.v2.schema.CoreSchema;
 
 /**
@@ -32,6 +34,7 @@ final class SettingsFile {
 
   private static final int MAX_DEPTH = 50;
   private static final int MAX_EXPANDED = 4 * MAX_BYTES;
+  private static final int MAX_MERGED = 1_000_000;
   private static final Set<Tag> TAGS =
       Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.SEQ, Tag.MAP);
 
@@ -40,6 +43,12 @@ final class SettingsFile {
 
   /** The size of the nodes converted so far. An alias counts with what it expands to. */
   private long size;
+
+  /** The number of mappings and fields that merge keys have copied so far. */
+  private long merged;
+
+  /** The line of the file at which the text that is being parsed begins. */
+  private int firstLine = 1;
 
   private SettingsFile(List<LineError> problems) {
     this.problems = problems;
@@ -51,9 +60,14 @@ final class SettingsFile {
    * @param problems receives the errors, which never quote a value because it may be a secret
    */
   static Map<String, YamlNode> parse(String text, List<LineError> problems) {
+    return new SettingsFile(problems).settings(text);
+  }
+
+  private Map<String, YamlNode> settings(String text) {
     LoadSettingsBuilder options =
         LoadSettings.builder()
             .setCodePointLimit(MAX_BYTES)
+            .setMaxAliasesForCollections(Integer.MAX_VALUE) // The expanded size is limited instead.
             // Non-scalar keys are allowed here so that read() can reject them with a better
             // message.
             .setAllowNonScalarKeys(true);
@@ -61,11 +75,11 @@ final class SettingsFile {
       options.setSchema(new CoreSchema());
     }
     try {
-      Node root = new Compose(options.build()).composeString(text).orElse(null);
+      Node root = composer(options.build(), text).getSingleNode().orElse(null);
       if (root == null) {
         return Map.of();
       }
-      YamlNode settings = new SettingsFile(problems).read(root, 1, 0);
+      YamlNode settings = read(root, 1, 0);
       if (settings.fields() != null) {
         return settings.fields();
       }
@@ -84,7 +98,7 @@ final class SettingsFile {
       int line = e.getProblemMark().isPresent() ? e.getProblemMark().get().getLine() + 1 : 1;
       problems.add(new LineError(line, "invalid YAML: " + YamlMistakes.cause(text, e)));
     } catch (YamlEngineException | StackOverflowError e) {
-      problems.add(new LineError(1, "too many aliases or nesting levels; is it the right file?"));
+      problems.add(new LineError(1, "too many nesting levels; is it the right file?"));
     } catch (InvalidValueException e) {
       problems.addAll(InvalidValueException.problems(e, "", 1));
     }
@@ -93,17 +107,33 @@ final class SettingsFile {
 
   /**
    * Parses each top-level key separately, to salvage the settings of a text that is not valid YAML
-   * as a whole.
+   * as a whole. The limits on aliases apply to all parts together.
    */
   static Map<String, YamlNode> parseSeparately(String text) {
     Map<String, YamlNode> settings = new LinkedHashMap<>();
-    int line = 0;
+    SettingsFile file = new SettingsFile(new ArrayList<>());
     // Each part begins with a top-level key.
     for (String part : text.split("(?m)^(?=[^\\s#}\\]-])", -1)) {
-      parse("\n".repeat(line) + part, new ArrayList<>()).forEach(settings::putIfAbsent);
-      line += part.split("\n", -1).length - 1;
+      file.settings(part).forEach(settings::putIfAbsent);
+      file.firstLine += part.split("\n", -1).length - 1;
     }
     return settings;
+  }
+
+  /** Returns a parser that limits merge keys, which it expands before {@link #read} can count. */
+  private Composer composer(LoadSettings options, String text) {
+    return new Composer(options, new ParserImpl(options, new StreamReader(options, text))) {
+      @Override
+      protected MappingNode asMappingNode(Node node) {
+        MappingNode source = super.asMappingNode(node);
+        merged += 1 + source.getValue().size();
+        if (merged > MAX_MERGED) {
+          throw new InvalidValueException(
+              line(node), "merge keys (<<) copy more than a million fields; use fewer");
+        }
+        return source;
+      }
+    };
   }
 
   /**
@@ -117,7 +147,9 @@ final class SettingsFile {
       throw new InvalidValueException(line, "the aliases expand to more than 4 MiB; use fewer");
     }
     if (depth > MAX_DEPTH) {
-      throw new InvalidValueException(line, "too many nesting levels; is it the right file?");
+      throw new InvalidValueException(
+          line,
+          "more than 50 nesting levels, or an alias (*) inside its own anchor (&); remove it");
     }
     if (!TAGS.contains(node.getTag())) {
       throw new InvalidValueException(
@@ -161,7 +193,7 @@ final class SettingsFile {
     return "is set twice; remove one (the other is on line " + line + ")";
   }
 
-  private static int line(Node node) {
-    return node.getStartMark().isPresent() ? node.getStartMark().get().getLine() + 1 : 1;
+  private int line(Node node) {
+    return firstLine + (node.getStartMark().isPresent() ? node.getStartMark().get().getLine() : 0);
   }
 }

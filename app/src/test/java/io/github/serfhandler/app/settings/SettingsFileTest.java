@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsFileTest {
   @TempDir Path folder;
@@ -249,15 +250,51 @@ class SettingsFileTest {
   }
 
   @Test
-  void doesNotExpandAliases() throws IOException {
-    StringBuilder bomb = new StringBuilder("a0: &a0 [x, x, x, x, x, x, x, x, x]\n");
-    for (int i = 1; i < 30; i++) {
-      String alias = "*a" + (i - 1);
-      bomb.append("a").append(i).append(": &a").append(i).append(" [");
-      bomb.append(String.join(", ", List.of(alias, alias, alias, alias))).append("]\n");
+  void acceptsAnyNumberOfAliases() {
+    List<LineError> problems = new ArrayList<>();
+    String text = "a: &a {tags: &t [v1]}\nb:\n" + "- *t\n- <<: *a\n".repeat(5000);
+    assertThat(SettingsFile.parse(text, problems))
+        .hasEntrySatisfying("b", list -> assertThat(list.items()).hasSize(10_000));
+    assertThat(problems).isEmpty();
+  }
+
+  /** Returns one line whose aliases expand to millions of copies of a value. */
+  private static String bomb(String key, String value) {
+    StringBuilder line = new StringBuilder(key + ": [&a0 " + value);
+    for (int i = 1; i < 12; i++) {
+      line.append(", &a" + i + " [" + ("*a" + (i - 1) + ", ").repeat(9) + "]");
     }
-    assertThat(problems(bomb.toString()))
-        .containsExactly("conf.yml:1: too many aliases or nesting levels; is it the right file?");
+    return line + "]\n";
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"x", "''", "[]", "{}"})
+  void rejectsAliasesThatGrowExponentially(String value) throws IOException {
+    assertThat(problems(bomb("a", value)))
+        .containsExactly("conf.yml:1: the aliases expand to more than 4 MiB; use fewer");
+  }
+
+  @Test
+  void rejectsRecursiveAliases() throws IOException {
+    for (String text : List.of("a: &a [*a, *a]", "a: &a {b: *a, c: *a}")) {
+      assertThat(problems(text)).singleElement().asString().contains("inside its own anchor");
+    }
+    assertThat(problems("a: &a {<<: *a}")).singleElement().asString().contains("merge keys");
+  }
+
+  @Test
+  void limitsMergeKeysEvenIfTheyCopyEmptyMappings() throws IOException {
+    String text = "a: &a [&e {}" + ", *e".repeat(2000) + "]\nb:\n" + "- <<: *a\n".repeat(2000);
+    assertThat(problems(text))
+        .containsExactly("conf.yml:1: merge keys (<<) copy more than a million fields; use fewer");
+  }
+
+  @Test
+  void appliesOneLimitToAllPartsOfAFileThatItSalvages() {
+    Map<String, YamlNode> salvaged =
+        SettingsFile.parseSeparately("a: [\nb: 1\n" + bomb("c", "x") + "d: 1\n");
+    assertThat(salvaged).containsOnlyKeys("b");
+    assertThat(salvaged.values()).map(YamlNode::line).containsExactly(2);
   }
 
   @Test
