@@ -82,11 +82,19 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
    * Explains why other machines cannot reach a port.
    *
    * @param use says which label needs the port; may be empty
+   * @param mayOnlyRedirect whether the port's routers might not need it
    */
-  Problem unreachable(Severity severity, ContainerPort port, String use) {
+  Problem unreachable(Severity severity, ContainerPort port, String use, boolean mayOnlyRedirect) {
     Problem problem =
         of(severity, ProblemCode.CONTAINER_UNREACHABLE, "cannot be reached from other machines");
     String note = use.isEmpty() ? "" : " (" + SafeText.escape(use) + ")";
+    String advice =
+        (container.traefik().isEnabled()
+                ? "; a published port bypasses Traefik's authentication, so keep it on a private network"
+                : "")
+            + (mayOnlyRedirect
+                ? "; a router that only redirects needs no port if its service is noop@internal"
+                : "");
     String bound =
         network.bindings(port).stream()
             .map(one -> Addresses.text(one.address()))
@@ -94,11 +102,12 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
     if (port.equals(ContainerPort.NONE)) {
       return problem
           .because("it has no port")
-          .fix("publish its port, and name it in Traefik's label loadbalancer.server.port");
+          .fix(
+              "publish its port, and name it in Traefik's label loadbalancer.server.port" + advice);
     } else if (!bound.isEmpty()) {
       return problem
           .because("its port %s is published only at %s%s".formatted(port, bound, note))
-          .fix("publish the port at all addresses, or at " + Addresses.text(node));
+          .fix("publish the port at all addresses, or at " + Addresses.text(node) + advice);
     }
     for (ContainerPort other : network.published().keySet()) {
       if (other.isUdp() == port.isUdp()
@@ -113,9 +122,10 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
     return problem
         .because("its port " + port + " is not published" + note)
         .fix(
-            severity == Severity.NOTE
-                ? "publish the port if it serves requests; the middlewares work without it"
-                : howToPublish(port));
+            (severity == Severity.NOTE
+                    ? "publish the port if it serves requests; the middlewares work without it"
+                    : howToPublish(port))
+                + advice);
   }
 
   private String howToPublish(ContainerPort port) {

@@ -140,7 +140,8 @@ final class ContainerServices {
                       port,
                       label.isEmpty()
                           ? "Traefik uses the lowest port unless the label loadbalancer.server.port names another"
-                          : label)));
+                          : label,
+                      routed.mayOnlyRedirect(port))));
     }
     if (ports.size() > MAX_SERVICES) {
       throw new LabelException(
@@ -166,7 +167,12 @@ final class ContainerServices {
             isMain ? "" : suffix,
             isMain || named.contains(port) ? labels : labels.only(port.number()));
       } catch (UnreachableException e) {
-        problems.add(explain.unreachable(Severity.WARNING, e.port, String.valueOf(e.getMessage())));
+        problems.add(
+            explain.unreachable(
+                Severity.WARNING,
+                e.port,
+                String.valueOf(e.getMessage()),
+                /* mayOnlyRedirect= */ false));
       }
     }
     problems.addAll(explain.ineffectiveLabels(routed));

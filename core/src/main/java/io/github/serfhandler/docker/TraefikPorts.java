@@ -7,6 +7,7 @@ import io.github.serfhandler.traefik.ObjectId;
 import io.github.serfhandler.traefik.ObjectId.Kind;
 import io.github.serfhandler.traefik.TraefikTag;
 import io.github.serfhandler.traefik.TraefikTags;
+import io.github.serfhandler.traefik.TraefikTags.Redirection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +27,8 @@ import java.util.stream.Collectors;
  * <p>A port gets its services, their routers, and the middlewares. {@link ContainerPort#NONE} gets
  * what must work without any port: a router for {@code api@internal}, for example, or a middleware
  * for other containers. The service of such a container is often a dummy, which the Docker provider
- * requires, so its port need not be reachable unless a label refers to the service.
+ * requires, so its port need not be reachable unless a label refers to the service. A router that
+ * only redirects never uses its service, so it needs no port either.
  */
 final class TraefikPorts {
   /** The port whose service has no suffix in its name. */
@@ -41,6 +43,7 @@ final class TraefikPorts {
   private final Map<ObjectId, ContainerPort> homes = new HashMap<>();
   private final Set<ContainerPort> ports = new TreeSet<>();
   private final Set<ContainerPort> required = new HashSet<>();
+  private final Set<ContainerPort> redirecting = new HashSet<>();
   private final boolean usesDockersName;
 
   /**
@@ -70,23 +73,34 @@ final class TraefikPorts {
             || tags.ids(Kind.ROUTER).stream()
                 .flatMap(router -> tags.serviceOf(router).stream())
                 .anyMatch(service -> !tags.defines(service));
+    Set<ObjectId> optional = new HashSet<>(); // Their routers stay if the port is unreachable.
     for (ObjectId service : tags.ids(Kind.SERVICE)) {
       ContainerPort port = portOf(tags, service);
-      boolean isDummy = servesOthers && !used.contains(service);
+      Redirection redirection = tags.redirectionOf(service);
+      boolean isDummy = redirection == Redirection.ALL || (servesOthers && !used.contains(service));
       boolean isReal = !isDummy || container.exposed().contains(port);
       if (!port.equals(NONE) && isReachable.test(port)) {
         homes.put(service, isReal ? port : NONE);
-      } else if (!isDummy || (isReal && written.ids(Kind.ROUTER).isEmpty())) {
+      } else if (!isDummy
+          || (isReal && (redirection == Redirection.ALL || written.ids(Kind.ROUTER).isEmpty()))) {
         unreachable.put(
             port, written.option(service, TraefikTag.SERVER_PORT).map(TraefikTag::key).orElse(""));
       }
       if (!isDummy) {
         required.add(port);
       }
+      if (redirection != Redirection.NONE) {
+        redirecting.add(port);
+      }
+      if (redirection == Redirection.ALL
+          || (redirection == Redirection.SOME && !container.exposed().contains(port))) {
+        optional.add(service);
+      }
     }
     for (ObjectId router : tags.ids(Kind.ROUTER)) {
       tags.serviceOf(router)
-          .map(service -> tags.defines(service) ? homes.get(service) : NONE)
+          .filter(id -> homes.containsKey(id) || optional.contains(id) || !tags.defines(id))
+          .map(service -> homes.getOrDefault(service, NONE))
           .ifPresent(port -> homes.put(router, port));
     }
     ports.addAll(homes.values());
@@ -129,6 +143,11 @@ final class TraefikPorts {
   /** Returns whether the port is certainly not that of a dummy service. */
   boolean isRequired(ContainerPort port) {
     return required.contains(port);
+  }
+
+  /** Returns whether the routers of a port might do nothing but redirect. */
+  boolean mayOnlyRedirect(ContainerPort port) {
+    return redirecting.contains(port);
   }
 
   /** Returns the routers that Traefik drops, because they could mean any of several services. */

@@ -68,7 +68,7 @@ final class Definition {
     hasHttpRoute =
         routes.values().stream().anyMatch(router -> router.id().protocol().equals("http"));
     for (Router router : routers.values()) {
-      if (!router.hosts().isEmpty()) {
+      if (router.namesHosts()) {
         servicesWithHosts.add(router.service());
       }
       if (written.defines(router.id())) {
@@ -177,7 +177,7 @@ final class Definition {
   /** Returns whether unrelated applications may have such a router too, as for /.well-known. */
   boolean isAuxiliary(Router router) {
     return router.isRedirect()
-        || (router.hosts().isEmpty() && servicesWithHosts.contains(router.service()));
+        || (!router.namesHosts() && servicesWithHosts.contains(router.service()));
   }
 
   /** Returns whether a middleware cannot deny access. */

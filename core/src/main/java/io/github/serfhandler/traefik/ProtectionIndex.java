@@ -1,8 +1,8 @@
 package io.github.serfhandler.traefik;
 
+import io.github.serfhandler.traefik.Rule.Region;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,9 +26,9 @@ final class ProtectionIndex {
   /** The positions of the definitions that have each protected router, in ascending order. */
   private final Map<Router, List<Integer>> owners = new HashMap<>();
 
-  private final Paths all = new Paths();
-  private final Paths forAnyHost = new Paths();
-  private final Map<String, Paths> byHost = new HashMap<>();
+  /** The protected routers by reversed host name, and then by path. */
+  private final NavigableMap<String, NavigableMap<String, List<Router>>> byHost = new TreeMap<>();
+
   private final Map<Router, List<Router>> saferRouters = new HashMap<>();
 
   ProtectionIndex(List<Definition> definitions) {
@@ -41,11 +41,12 @@ final class ProtectionIndex {
       }
     }
     for (Router router : owners.keySet()) {
-      all.add(router);
-      if (router.hosts().isEmpty()) {
-        forAnyHost.add(router);
+      for (Region region : router.regions()) {
+        byHost
+            .computeIfAbsent(reversedHost(region), key -> new TreeMap<>())
+            .computeIfAbsent(region.pathPrefix(), key -> new ArrayList<>())
+            .add(router);
       }
-      router.hosts().forEach(host -> byHost.computeIfAbsent(host, key -> new Paths()).add(router));
     }
   }
 
@@ -86,10 +87,10 @@ final class ProtectionIndex {
   }
 
   private static boolean isSafer(Router theirs, Router mine) {
-    return (mine.id().equals(theirs.id())
-            || (!mine.isRedirect() && mine.path().equals(theirs.path())))
+    boolean isRenamed = !mine.id().equals(theirs.id());
+    return !(isRenamed && mine.isRedirect())
         && !mine.protections().containsAll(theirs.protections())
-        && mine.mayOverlap(theirs);
+        && mine.mayOverlap(theirs, /* needsSamePath= */ isRenamed);
   }
 
   /** Returns whether two routers have one name, or an update may have renamed the router. */
@@ -100,43 +101,38 @@ final class ProtectionIndex {
 
   private List<Router> saferThan(Router mine) {
     Set<Router> candidates = new HashSet<>();
-    (mine.hosts().isEmpty() ? all : forAnyHost).collect(mine.path(), candidates);
-    for (String host : mine.hosts()) {
-      Paths paths = byHost.get(host);
-      if (paths != null) {
-        paths.collect(mine.path(), candidates);
+    for (Region region : mine.regions()) {
+      for (NavigableMap<String, List<Router>> paths : related(byHost, reversedHost(region))) {
+        related(paths, region.pathPrefix()).forEach(candidates::addAll);
       }
     }
     return candidates.stream().filter(theirs -> isSafer(theirs, mine)).toList();
   }
 
-  /** Routers by path. */
-  private static final class Paths {
-    private final NavigableMap<String, List<Router>> routers = new TreeMap<>();
+  private static String reversedHost(Region region) {
+    return new StringBuilder(region.hostSuffix()).reverse().toString();
+  }
 
-    void add(Router router) {
-      routers.computeIfAbsent(router.path(), key -> new ArrayList<>()).add(router);
-    }
-
-    /** Collects the routers whose path starts with this path, or is a prefix of it. */
-    void collect(String path, Collection<Router> found) {
-      for (Map.Entry<String, List<Router>> longer : routers.tailMap(path).entrySet()) {
-        if (!longer.getKey().startsWith(path)) {
-          break;
-        }
-        found.addAll(longer.getValue());
+  /** Returns the values whose key starts with a text, or is a prefix of it. */
+  private static <V> List<V> related(NavigableMap<String, V> map, String text) {
+    List<V> found = new ArrayList<>();
+    for (Map.Entry<String, V> longer : map.tailMap(text).entrySet()) {
+      if (!longer.getKey().startsWith(text)) {
+        break;
       }
-      Map.Entry<String, List<Router>> lower = routers.lowerEntry(path);
-      while (lower != null) {
-        String key = lower.getKey();
-        int common = Arrays.mismatch(key.toCharArray(), path.toCharArray());
-        if (common == key.length()) {
-          found.addAll(lower.getValue());
-          lower = routers.lowerEntry(key);
-        } else {
-          lower = routers.floorEntry(path.substring(0, common));
-        }
+      found.add(longer.getValue());
+    }
+    Map.Entry<String, V> lower = map.lowerEntry(text);
+    while (lower != null) {
+      String key = lower.getKey();
+      int common = Arrays.mismatch(key.toCharArray(), text.toCharArray());
+      if (common == key.length()) {
+        found.add(lower.getValue());
+        lower = map.lowerEntry(key);
+      } else {
+        lower = map.floorEntry(text.substring(0, common));
       }
     }
+    return found;
   }
 }

@@ -237,7 +237,7 @@ public final class RoutePlan {
             ? !(isOneService
                 && isOneRouter
                 && mine.routes().equals(theirs.routes())
-                && !mine.hosts().isEmpty())
+                && mine.namesHosts())
             : isOneRouter && !isOneService && !isOneName(one, other);
     if (mine.hasDefaultRule() && one.origin.differsFrom(other.origin)) {
       withhold(one, Fault.AMBIGUOUS, "the default rule of " + mine.id(), other);

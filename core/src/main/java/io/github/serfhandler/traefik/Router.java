@@ -1,17 +1,15 @@
 package io.github.serfhandler.traefik;
 
 import io.github.serfhandler.traefik.ObjectId.Kind;
+import io.github.serfhandler.traefik.Rule.Region;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -19,8 +17,8 @@ import java.util.stream.Collectors;
  * The requests that one of Traefik's routers accepts, and how it protects them. Immutable.
  *
  * @param routes the alternatives of the rule, each with the options that decide where it applies
- * @param hosts the host names in the rule; empty if it may match any
- * @param path the beginning of all paths that the rule matches; may be empty
+ * @param namesHosts whether the rule matches only host names that it lists
+ * @param regions contain all requests that the rule matches
  * @param entryPoints empty if the router uses all
  * @param protections the types of the middlewares that may deny access, the names of those that are
  *     defined elsewhere, and the TLS options, which may demand a client certificate
@@ -31,18 +29,13 @@ record Router(
     ObjectId service,
     boolean hasDefaultRule,
     Set<String> routes,
-    Set<String> hosts,
-    String path,
+    boolean namesHosts,
+    Set<Region> regions,
     long priority,
     List<String> entryPoints,
     Set<String> protections,
     boolean isRedirect) {
-  private static final Pattern HOST = Pattern.compile("\\(*host(?:sni)?\\(`([^`*]+)`\\).*");
-  private static final Pattern PATH =
-      Pattern.compile("[^|!]*path(?:prefix)?\\(`([^`{]+)`\\)[^|!]*");
   private static final Pattern TYPE = Pattern.compile("(?s)^((?:plugin\\.)?[^.]*).*");
-  private static final Pattern BLANK = Pattern.compile("\\s");
-  private static final Pattern OR = Pattern.compile("\\|\\|");
 
   /** The types of middleware that do not decide who gets access. */
   private static final Pattern HARMLESS =
@@ -54,32 +47,27 @@ record Router(
   static Router of(TraefikTags tags, ObjectId id, ObjectId service, String name) {
     Optional<String> rule = tags.option(id, "rule").map(TraefikTag::value);
     boolean isHttp = id.protocol().equals("http");
-    String text = rule.orElse(isHttp ? "Host(`" + name + "`)" : "").toLowerCase(Locale.ROOT);
+    Rule parsed =
+        RuleParser.parse(rule.orElse(isHttp ? "Host(`" + TraefikTags.normalize(name) + "`)" : ""));
     List<String> entryPoints =
         tags.option(id, "entrypoints").map(TraefikTag::names).orElse(List.of());
     String priority = tags.option(id, "priority").map(TraefikTag::value).orElse("");
-    boolean hasTls = tags.options(id).stream().anyMatch(tag -> tag.option().startsWith("tls"));
+    boolean hasTls = tags.hasTls(id);
     String scope = id.protocol() + new TreeSet<>(entryPoints) + priority + hasTls;
-    text = BLANK.matcher(text).replaceAll("").replace('"', '`');
-    List<String> alternatives = OR.splitAsStream(text).toList();
-    List<Matcher> hosts = alternatives.stream().map(HOST::matcher).toList();
-    // With &&, an alternative may be only a part of a condition.
-    List<String> routes = text.contains("&&") ? List.of(text) : alternatives;
     Set<String> types = middlewareTypes(tags, id);
     boolean isRedirect =
         types.equals(Set.of("redirectscheme")) || service.name().endsWith("@internal");
     types.removeIf(Router::isHarmless);
     tags.option(id, "tls.options").ifPresent(tag -> types.add("tls.options=" + tag.value()));
-    Matcher path = PATH.matcher(text);
     return new Router(
         id,
         service,
         isHttp && rule.isEmpty(),
-        routes.stream().map(route -> scope + route).collect(Collectors.toSet()),
-        hosts.stream().allMatch(Matcher::matches)
-            ? hosts.stream().map(host -> host.group(1)).collect(Collectors.toSet())
-            : Set.of(),
-        path.matches() ? path.group(1) : "",
+        parsed.alternatives().stream()
+            .map(terms -> scope + new TreeSet<>(terms))
+            .collect(Collectors.toSet()),
+        parsed.namesHosts(),
+        parsed.regions(),
         priority.matches("-?[1-9]\\d{0,17}") ? Long.parseLong(priority) : rule.orElse("").length(),
         entryPoints,
         types.isEmpty() ? Set.of() : types,
@@ -119,8 +107,8 @@ record Router(
         id,
         /* hasDefaultRule= */ false,
         Set.of(),
-        hosts,
-        path,
+        namesHosts,
+        regions,
         0,
         entryPoints,
         protections,
@@ -136,12 +124,24 @@ record Router(
 
   /** Returns false only if no request can match both routers. */
   boolean mayOverlap(Router other) {
-    return mayOverlap(hosts, other.hosts)
-        && mayOverlap(entryPoints, other.entryPoints)
-        && (path.startsWith(other.path) || other.path.startsWith(path));
+    return mayOverlap(other, /* needsSamePath= */ false);
   }
 
-  private static boolean mayOverlap(Collection<String> one, Collection<String> other) {
-    return one.isEmpty() || other.isEmpty() || !Collections.disjoint(one, other);
+  /** Returns whether the routers may overlap, if so required in regions with the same path. */
+  boolean mayOverlap(Router other, boolean needsSamePath) {
+    if (!entryPoints.isEmpty()
+        && !other.entryPoints.isEmpty()
+        && Collections.disjoint(entryPoints, other.entryPoints)) {
+      return false;
+    }
+    for (Region mine : regions) {
+      for (Region theirs : other.regions) {
+        if (mine.mayOverlap(theirs)
+            && (!needsSamePath || mine.pathPrefix().equals(theirs.pathPrefix()))) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 }

@@ -2,10 +2,12 @@ package io.github.serfhandler.traefik;
 
 import io.github.serfhandler.traefik.ObjectId.Kind;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -73,6 +75,44 @@ public final class TraefikTags {
     return option(router, "service").flatMap(tag -> tag.references().stream().findFirst());
   }
 
+  /** How many of a router's requests its middlewares redirect. */
+  public enum Redirection {
+    NONE,
+    /** The router has a middleware that is defined elsewhere, and may be a redirection. */
+    UNKNOWN,
+    /** The router redirects some requests, and possibly all. */
+    SOME,
+    /** The router has no TLS, and redirects to another scheme. */
+    ALL
+  }
+
+  /** Returns the least redirection among the routers of a service; NONE if it has other users. */
+  public Redirection redirectionOf(ObjectId service) {
+    return options()
+        .filter(tag -> tag.references().contains(service))
+        .map(tag -> tag.id().kind() == Kind.ROUTER ? redirection(tag.id()) : Redirection.NONE)
+        .min(Comparator.naturalOrder())
+        .orElse(Redirection.NONE);
+  }
+
+  private Redirection redirection(ObjectId router) {
+    Set<String> types = Router.middlewareTypes(this, router);
+    if (types.contains("redirectscheme") && !hasTls(router)) {
+      return Redirection.ALL;
+    } else if (types.contains("redirectscheme") || types.contains("redirectregex")) {
+      return Redirection.SOME;
+    }
+    return options(router).stream()
+            .flatMap(tag -> tag.references().stream())
+            .allMatch(this::defines)
+        ? Redirection.NONE
+        : Redirection.UNKNOWN;
+  }
+
+  boolean hasTls(ObjectId router) {
+    return options(router).stream().anyMatch(tag -> tag.option().startsWith("tls"));
+  }
+
   /** Returns the HTTP routers that take requests away from any of these, with their services. */
   public Map<ObjectId, ObjectId> overriding(Predicate<ObjectId> isOwn) {
     List<Router> routers =
@@ -105,7 +145,7 @@ public final class TraefikTags {
    * @param port returns the default port of a protocol
    */
   public TraefikTags withDefaults(String name, ToIntFunction<String> port) {
-    String normal = name.replaceAll("[^\\p{L}\\p{N}]+", " ").strip().replace(' ', '-');
+    String normal = normalize(name);
     TraefikTags all = new TraefikTags(List.of());
     all.others.addAll(others);
     objects.forEach((id, options) -> all.objects.put(id, new ArrayList<>(options)));
@@ -131,6 +171,11 @@ public final class TraefikTags {
       }
     }
     return all;
+  }
+
+  /** Returns the name of a service as Traefik uses it for its defaults. */
+  static String normalize(String name) {
+    return name.replaceAll("[^\\p{L}\\p{N}]+", " ").strip().replace(' ', '-');
   }
 
   private String name(ObjectId id) {

@@ -360,6 +360,62 @@ class ContainerServicesTest {
         .containsExactly("app:32768");
   }
 
+  private static TestContainer redirect(String option, String more) {
+    return new TestContainer(
+        "edge",
+        TRAEFIK,
+        RULE,
+        "traefik.http.routers.a.middlewares=m",
+        "traefik.http.middlewares.m." + option,
+        more);
+  }
+
+  @Test
+  void needsNoPortForARouterThatOnlyRedirects() {
+    String https = "redirectscheme.scheme=https";
+    for (TestContainer edge :
+        List.of(
+            redirect(https, "other=label"),
+            redirect(https, SERVER_PORT + 9999),
+            redirect(https, SERVER_PORT + 9999).port("80/tcp", ":80"),
+            redirect(https, SERVER_PORT + 9999).mode("host"))) {
+      LocalService service = only(edge);
+      assertThat(service).hasToString("edge");
+      assertThat(service.checks()).isEmpty();
+      assertThat(service.tags()).contains(RULE, "traefik.http.middlewares.m." + https);
+    }
+    TestContainer real = redirect(https, SERVER_PORT + 80).port("80/tcp");
+    assertThat(of(real).services.get(0).tags()).contains(RULE);
+    assertThat(of(real).problems).singleElement().matches(Problem::isNote);
+    assertThat(endpoints(real.port("80/tcp", ":8080"))).containsExactly("edge:8080");
+  }
+
+  @Test
+  void stillAsksForThePortOfARouterThatMayPassRequestsOn() {
+    TestContainer www = redirect("redirectregex.regex=^http://www", SERVER_PORT + 80);
+    ContainerServices found = of(www);
+    assertThat(found.services.get(0).tags()).contains(RULE);
+    assertThat(found.problems.get(0).isNote()).isFalse();
+    assertThat(found.problems.get(0).remedy()).contains("-p 80", "noop@internal");
+    assertThat(of(www.port("80/tcp")).services).noneMatch(one -> one.tags().contains(RULE));
+
+    TestContainer site = redirect("redirectscheme.scheme=https", "traefik.http.routers.b.tls=true");
+    assertThat(of(site.port("80/tcp")).problems)
+        .singleElement()
+        .matches(one -> !one.isNote() && !one.remedy().contains("noop@internal"));
+  }
+
+  @Test
+  void warnsThatAPublishedPortBypassesTraefik() {
+    assertThat(
+            List.of(
+                web(TRAEFIK).port("80/tcp"),
+                web(TRAEFIK).port("80/tcp", "127.0.0.1:80"),
+                new TestContainer("a", TRAEFIK)))
+        .allMatch(one -> refusal(one).remedy().contains("bypasses Traefik's authentication"));
+    assertThat(refusal(web("SERVICE_NAME=web").port("80/tcp")).remedy()).doesNotContain("Traefik");
+  }
+
   @Test
   void keepsDockersNameOfAServiceToWhichARouterRefers() {
     LocalService service =

@@ -151,6 +151,47 @@ class RoutePlanTest {
         web("routers.web.rule=PathPrefix(`/b`)", USES, PASSWORD + "a"));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Host(`blog`) && (PathPrefix(`/api`) || PathPrefix(`/ws`))",
+        "PathPrefix(`/api`) && Host(`blog`)",
+        "Host(`www.blog`, `blog`)",
+        "Host(`blog`) && !Host(`payroll`)",
+        "HostRegexp(`^(www\\.)?blog$`)"
+      })
+  void withholdsARouterOnlyIfAProtectedOneMayMatchItsRequests(String rule) {
+    Variant blog = container("blog", "nginx", "routers.web.rule=" + rule);
+    assertSeparate(blog, container("payroll", "nginx", PAYROLL, USES, PASSWORD + "a"));
+    container("blog", "nginx", "routers.web.rule=Host(`BLOG.`)", USES, PASSWORD + "a");
+    assertWithheld(blog, Fault.UNPROTECTED);
+  }
+
+  @Test
+  void findsTheProtectedVersionOfARouterThroughAWildcard() {
+    Variant exact = web("routers.web.rule=Host(`www.blog`)");
+    Variant any = web("routers.web.rule=Host(`*`)");
+    Variant elsewhere = web("routers.web.rule=Host(`*.wiki`)");
+    web("routers.web.rule=Host(`*.blog`)", USES, PASSWORD + "a");
+    assertThat(conflict(exact)).contains(Fault.UNPROTECTED);
+    assertThat(conflict(any)).contains(Fault.UNPROTECTED);
+    assertThat(conflict(elsewhere)).isNotEqualTo(Optional.of(Fault.UNPROTECTED));
+  }
+
+  @Test
+  void findsARenamedRouterByOneOfItsPaths() {
+    Variant old = web("routers.old.rule=Host(`blog`) && (Path(`/a`) || Path(`/b`))");
+    web("routers.web.rule=Path(`/b`) && Host(`blog`)", USES, PASSWORD + "a");
+    assertThat(conflict(old)).contains(Fault.UNPROTECTED);
+  }
+
+  @Test
+  void keepsOtherSitesUpIfAProtectedRuleHasASyntaxError() {
+    assertSeparate(
+        container("blog", "nginx", BLOG),
+        container("payroll", "nginx", "routers.web.rule=Host('payroll')", USES, PASSWORD + "a"));
+  }
+
   @Test
   void mergesOtherImagesOnlyIfAllNamesAndRulesAreEqual() {
     Variant old = web(BLOG, SERVICE);
