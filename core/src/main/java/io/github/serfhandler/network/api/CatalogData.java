@@ -412,7 +412,7 @@ final class CatalogData {
         (key, datacenter) -> {
           parts.put(key + " all", datacenter);
           parts.put(key + " nodes", datacenter.nodes());
-          parts.put(key + " services", tags.getOrDefault(key, Map.of()));
+          parts.put(key + " services", new InstanceList(datacenter));
           datacenter
               .services()
               .forEach(

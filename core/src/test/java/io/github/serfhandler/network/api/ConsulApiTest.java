@@ -1052,6 +1052,18 @@ class ConsulApiTest {
     assertThat(get("/v1/kv/shop/limits").statusCode()).isEqualTo(404);
   }
 
+  @Test
+  void theListOfServicesGetsANewIndexWithEachInstanceButNotWithItsHealth() throws Exception {
+    show(snapshot(TEST1, member("more", "10.0.0.9", ALIVE, "products=shop", "svc=shop/web:81")));
+    HttpResponse<String> first = get("/v1/catalog/services");
+    show(snapshot(TEST1, member("more", "10.0.0.9", ALIVE, "products=shop", "svc=shop/web:82")));
+    HttpResponse<String> moved = get("/v1/catalog/services");
+    assertThat(moved.body()).isEqualTo(first.body());
+    assertThat(index(moved)).isGreaterThan(index(first));
+    show(snapshot(TEST1, member("more", "10.0.0.9", FAILED, "products=shop", "svc=shop/web:82")));
+    assertThat(index(get("/v1/catalog/services"))).isEqualTo(index(moved));
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void showsTagsAndMetadataOfServices(boolean showsKeys) throws Exception {
