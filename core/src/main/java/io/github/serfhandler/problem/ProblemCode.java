@@ -140,6 +140,7 @@ public enum ProblemCode {
   CHECK_UNSTABLE(125, Kind.SERVICE),
   MULTIPLE_ACTIVE(126, Kind.SERVICE),
   EPHEMERAL_NODE_FAILED(127, Kind.NODE),
+  CONFIG_HANDLER_MISSING(128, Kind.HANDLER),
   KV_DISABLED(129, Kind.MACHINE);
 
   private final int number;
