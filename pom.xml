@@ -52,6 +52,8 @@
     <!-- How many test classes run at once; 1C is one per core. scripts/testing.sh also considers the memory. -->
     <unit.forks>1C</unit.forks>
     <integration.forks>1C</integration.forks>
+    <!-- When the sources and the Javadoc are built. The launcher and ./test stop before this phase. -->
+    <attach.phase>install</attach.phase>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed time stamp: the same sources give the same jars, byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -361,6 +363,67 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.4.0</version>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <phase>${attach.phase}</phase>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>3.12.0</version>
+        <configuration>
+          <doclint>none</doclint>
+          <quiet>true</quiet>
+          <groups>
+            <group>
+              <title>Public API</title>
+              <packages>io.github.serfhandler.client:io.github.serfhandler.handler:io.github.serfhandler.handlertest:io.github.serfhandler.json:io.github.serfhandler.output:io.github.serfhandler.process</packages>
+            </group>
+            <group>
+              <title>Internal, except for the types that the public API exposes</title>
+              <packages>io.github.serfhandler.*</packages>
+            </group>
+          </groups>
+          <bottom>The public API consists of the packages client, handler, handlertest and json without their sub-packages, SerfHandlerProgram, ConfigSource, ConfigSourceProvider, and the types that these expose. Everything else is internal and can change in any release.</bottom>
+        </configuration>
+        <executions>
+          <execution>
+            <id>javadoc</id>
+            <phase>${attach.phase}</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- The default execution would run before the sources and the Javadoc are attached. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>install-all</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -375,54 +438,12 @@
         <googlejavaformat.version>1.30.0</googlejavaformat.version>
       </properties>
     </profile>
-    <!-- What Maven Central wants beside each jar. ./package release builds with it. -->
+    <!-- ./package release takes the sources and the Javadoc without installing them. -->
     <profile>
       <id>release</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
-            <executions>
-              <execution>
-                <id>sources</id>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.12.0</version>
-            <configuration>
-              <doclint>none</doclint>
-              <quiet>true</quiet>
-              <groups>
-                <group>
-                  <title>Public API</title>
-                  <packages>io.github.serfhandler.client:io.github.serfhandler.handler:io.github.serfhandler.handlertest:io.github.serfhandler.json:io.github.serfhandler.output:io.github.serfhandler.process</packages>
-                </group>
-                <group>
-                  <title>Internal, except for the types that the public API exposes</title>
-                  <packages>io.github.serfhandler.*</packages>
-                </group>
-              </groups>
-              <bottom>The public API consists of the packages client, handler, handlertest and json without their sub-packages, SerfHandlerProgram, ConfigSource, ConfigSourceProvider, and the types that these expose. Everything else is internal and can change in any release.</bottom>
-            </configuration>
-            <executions>
-              <execution>
-                <id>javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
+      <properties>
+        <attach.phase>package</attach.phase>
+      </properties>
     </profile>
     <!-- All checks. The launcher's first build skips them with -Dquick. -->
     <profile>
