@@ -62,7 +62,7 @@ public record ReleaseProbe(Map<String, Release> releases, Set<String> silent) {
     return names.subList(0, count);
   }
 
-  private static DrainAckQuery first(String self) {
+  static DrainAckQuery first(String self) {
     return new DrainAckQuery(self, SERVICES, /* inUse= */ true);
   }
 

@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes.Known;
+import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +31,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * Any other node may run serf-handler and gets the full query timeout.
  *
  * <p>A command reads this information from the local state file; see {@link KnownNodes}. Without
- * that file, it queries one daemon.
+ * that file, it queries one daemon. Either source lags behind a daemon that has just started, so a
+ * command calls {@link #running} before it reports success without a node.
  */
 public final class SerfOnlyNodes {
   /**
@@ -85,7 +89,43 @@ public final class SerfOnlyNodes {
       return Set.of();
     }
     handlers.forEach(names::remove);
+    names.removeAll(tagged(members));
     return names;
+  }
+
+  /**
+   * Returns those of the given nodes that run serf-handler after all: their current tags show it,
+   * or they respond within a second to a query that needs no handler.
+   *
+   * @param nodes nodes that are assumed to run only Serf
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
+   */
+  public static Set<String> running(SerfClient client, Collection<String> nodes) {
+    if (nodes.isEmpty()) {
+      return Set.of();
+    }
+    QueryRequest.Builder probe =
+        Queries.DRAIN_ACK.request(ReleaseProbe.first("")).timeout(QUERY_TIMEOUT);
+    Set<String> running = new HashSet<>(nodes);
+    Set<String> silent = new HashSet<>(new ClusterQuery(client, nodes).only(probe, nodes).silent());
+    silent.removeAll(tagged(Catalog.of(client.members())));
+    running.removeAll(silent);
+    return running;
+  }
+
+  /** Returns the nodes with a tag that only serf-handler sets. */
+  public static Set<String> tagged(Catalog members) {
+    Set<String> names = new HashSet<>();
+    for (Node node : members.nodes()) {
+      if (KnownNodes.hasRecordTag(node) || hasPeerTag(node)) {
+        names.add(node.name());
+      }
+    }
+    return names;
+  }
+
+  private static boolean hasPeerTag(Node node) {
+    return node.tags().containsKey(Publisher.PEER_TAG) && !KnownNodes.isRemoved(node);
   }
 
   static List<String> parse(byte[] response) {
@@ -141,7 +181,7 @@ public final class SerfOnlyNodes {
   public static Map<String, Long> candidates(Catalog members, KnownNodes known) {
     Map<String, Long> found = new HashMap<>();
     for (Node node : members.nodes()) {
-      Known one = isWithoutTag(node) ? known.nodes().get(node.name()) : null;
+      Known one = isWithoutTag(node) && !hasPeerTag(node) ? known.nodes().get(node.name()) : null;
       if (one != null && one.isSilent() && one.address().equals(KnownNodes.addressOf(node))) {
         found.put(node.name(), one.silentUntil());
       }

@@ -12,6 +12,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.FakeAgent;
+import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +50,33 @@ class SerfOnlyNodesTest {
   void close() {
     client.close();
     agent.close();
+  }
+
+  @Test
+  void theTagOfThePeerPortOverridesAnEarlierFinding() {
+    Catalog now =
+        Catalog.of(
+            List.of(
+                member("db0", "10.0.1.2", ALIVE, "config_peer=7947"),
+                member("db1", "10.0.1.3", ALIVE, "config_peer=7947", "serf_handler=removed")));
+    assertThat(SerfOnlyNodes.of(now, known, 0)).containsExactly("db1");
+  }
+
+  @Test
+  void aNodeRunsSerfHandlerIfItRespondsOrHasItsTag() {
+    agent.members(
+        FakeMember.named("db0"),
+        FakeMember.named("db1"),
+        FakeMember.named("db2").withTag("config_peer", "7947"));
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          exchange.reply(Records.response("db1", new byte[] {'o', 'k'}));
+          exchange.reply(Records.done());
+        });
+    assertThat(SerfOnlyNodes.running(client, List.of("db0", "db1", "db2")))
+        .containsExactlyInAnyOrder("db1", "db2");
   }
 
   private static Catalog cluster(List<String> plain) {

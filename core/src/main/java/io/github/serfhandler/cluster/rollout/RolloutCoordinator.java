@@ -39,6 +39,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the rolling update of one version through a Serf agent, for a command or the daemon. It
@@ -90,6 +91,11 @@ public final class RolloutCoordinator {
 
     /** Returns the members that run only Serf; see {@link SerfOnlyNodes}. */
     default Set<String> serfOnly(Catalog members) {
+      return Set.of();
+    }
+
+    /** Returns which of these nodes run serf-handler; see {@link SerfOnlyNodes#running}. */
+    default Set<String> running(Set<String> nodes) {
       return Set.of();
     }
 
@@ -152,6 +158,11 @@ public final class RolloutCoordinator {
         @Override
         public Set<String> serfOnly(Catalog members) {
           return serfOnly.apply(members);
+        }
+
+        @Override
+        public Set<String> running(Set<String> nodes) {
+          return SerfOnlyNodes.running(client, nodes);
         }
 
         @Override
@@ -230,6 +241,9 @@ public final class RolloutCoordinator {
    * use twice the slowest response time.
    */
   private Duration queryTimeout = Duration.ZERO;
+
+  /** The nodes that were wrongly assumed to run only Serf; null before the first step. */
+  private @Nullable Set<String> running;
 
   /** When the Serf agent last responded. */
   private long reachedAt;
@@ -339,7 +353,12 @@ public final class RolloutCoordinator {
 
   private Optional<Duration> step(long begin) throws InterruptedException {
     Catalog catalog = host.catalog();
-    Set<String> serfOnly = host.serfOnly(catalog);
+    Set<String> serfOnly = new HashSet<>(host.serfOnly(catalog));
+    if (running == null) {
+      running = host.running(serfOnly);
+    }
+    serfOnly.removeAll(running);
+    serfOnly.removeAll(SerfOnlyNodes.tagged(catalog));
     rollout.members(members(catalog), begin);
     rollout.serfOnly(serfOnly);
     Step step = rollout.step(begin);

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -275,6 +276,23 @@ final class NodeResults {
 
   /** Polls the nodes until each has a final result or has timed out. */
   void await(long start) throws InterruptedException {
+    poll(start);
+    // A daemon may have started on a skipped node, even during the wait.
+    List<String> absent =
+        results.keySet().stream().filter(node -> Result.ABSENT.equals(results.get(node))).toList();
+    Set<String> unused = cluster.recheckSerfOnly(absent);
+    Set<String> started = new HashSet<>(absent);
+    started.removeIf(cluster::isSerfOnly);
+    if (!started.isEmpty()) {
+      started.forEach(node -> results.put(node, Result.NO_ANSWER));
+      running = new HashSet<>(running);
+      running.addAll(started);
+      ask(started, start); // Each gets one query, even if the timeout has expired.
+      poll(start);
+    }
+  }
+
+  private void poll(long start) throws InterruptedException {
     Backoff intervals = new Backoff(POLL_INTERVAL, MAX_POLL_INTERVAL);
     Set<String> missing = missing();
     while (!missing.isEmpty()) {

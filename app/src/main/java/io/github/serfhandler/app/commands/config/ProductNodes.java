@@ -385,6 +385,17 @@ public final class ProductNodes {
     return serfOnly().contains(node);
   }
 
+  /**
+   * Checks again whether those of the given nodes that seem to run only the Serf agent really do.
+   * Returns the ones that run serf-handler, for which queries wait from now on.
+   */
+  Set<String> recheckSerfOnly(Collection<String> nodes) {
+    Set<String> running =
+        SerfOnlyNodes.running(client, nodes.stream().filter(this::isSerfOnly).toList());
+    expect(running);
+    return running;
+  }
+
   /** Makes queries wait for these nodes, even if they seem to run only the Serf agent. */
   public void expect(Collection<String> nodes) {
     serfOnly().removeAll(nodes);
@@ -420,6 +431,7 @@ public final class ProductNodes {
    * status query, which all releases support.
    */
   public SortedMap<String, String> explainMissingAnswers(Collection<String> nodes) {
+    Set<String> unused = recheckSerfOnly(nodes);
     SortedMap<String, String> reasons = explainSilence(nodes);
     List<String> alive = new ArrayList<>(reasons.keySet());
     alive.removeIf(node -> !NO_AGENT.equals(reasons.get(node)) || isSerfOnly(node));

@@ -104,6 +104,7 @@ final class StatusCommand {
   }
 
   private ProductNodes.Answers ask(String subject, SortedSet<String> expected) {
+    Set<String> unused = cluster.recheckSerfOnly(expected);
     return cluster.ask(subject, expected, invocation.given(TIMEOUT).orElse(Duration.ZERO));
   }
 

@@ -536,6 +536,24 @@ class PublishCommandTest {
     assertThat(run.out()).containsPattern("node10 +silent ");
   }
 
+  /** The saved finding about a node is outdated as soon as a daemon starts there. */
+  @Test
+  void waitsForADaemonThatHasJustStartedOnASerfOnlyNode() throws IOException {
+    Path known = knowNoHandlerOnNode10();
+    Files.writeString(
+        known,
+        Files.readString(known).replace("false", "false,\"silent_until\":" + Long.MAX_VALUE));
+    for (String node : List.of("node1", "node2")) {
+      cluster.holds(node, 12).answer("config_updated", node, "ok");
+    }
+    cluster.answer("service_use", "node10", "ok");
+    Run run = publish("--wait", "--timeout=300ms");
+    assertThat(run.status()).as(run.toString()).isEqualTo(1);
+    assertThat(run.out()).containsPattern("node10 +silent ");
+    assertThat(Run.of("config", "status", "shop", "db", cluster.option(), conf()).out())
+        .containsPattern("node10 +- +- +silent");
+  }
+
   @Test
   void theLastQueryBeforeTheTimeoutCanGetAResponse() {
     Duration timeout = Duration.ofSeconds(9);
