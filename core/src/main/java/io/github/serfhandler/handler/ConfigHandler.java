@@ -15,8 +15,10 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.handler.dispatch.ConfigCallbacks;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.lang.System.Logger.Level;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * files, reloads or commands are still pending. A rejected update changes nothing, and is logged
  * and counted. If this node cannot store an update, the handler fails, and the response to a query
  * says why.
+ *
+ * <p>Override {@link #configChanged} to react to each version that is applied.
  *
  * <p>The log and the responses never contain configuration values.
  */
@@ -95,6 +99,58 @@ public class ConfigHandler extends SerfHandler {
     public @Nullable Payload answer(QueryEvent query) throws InterruptedException {
       return handleMessage(kind, query.payload(), "query");
     }
+  }
+
+  /**
+   * Called after a version of a key has been applied on this node, however it arrived. This
+   * includes deletions, staged versions and their rollback. Does nothing by default.
+   *
+   * <p>The versions of a key are delivered in order, at least once. A version is skipped only if it
+   * has been rolled back or has left the key's history before its call. Successful calls are
+   * recorded on disk under the handler's {@link #name}, so a restart does not repeat them, and a
+   * new handler first receives the current version of each key.
+   *
+   * <p>Under {@code agent}, the calls are made one at a time on a separate thread, so that they do
+   * not delay configuration. <b>They may run concurrently with other methods of this handler.</b> A
+   * call is interrupted after {@code handlers.timeout}, unless you override {@link #timeout}.
+   *
+   * @param change the version, which a newer one may already have replaced in the key's file
+   * @throws Exception on failure, which does not undo the change. Unless a newer version follows,
+   *     the call is retried: with backoff under {@code agent}, and at the next member event under
+   *     {@code event}
+   */
+  protected void configChanged(ConfigChange change) throws Exception {}
+
+  /**
+   * Returns the handler that calls {@link #configChanged}; null if that method is not overridden.
+   *
+   * @param suffix distinguishes handlers with the same name
+   */
+  final @Nullable Handler callbacks(String suffix) {
+    if (!overrides("configChanged", ConfigChange.class)) {
+      return null;
+    }
+    return new ConfigCallbacks(
+        name() + ".configChanged" + suffix,
+        overrides("timeout") ? timeout() : Optional.empty(),
+        (change, node) -> {
+          attach(node);
+          configChanged(change);
+        });
+  }
+
+  private boolean overrides(String method, Class<?>... parameters) {
+    for (Class<?> type = getClass(); type != ConfigHandler.class; type = type.getSuperclass()) {
+      try {
+        Method unused = type.getDeclaredMethod(method, parameters);
+        return true;
+      } catch (NoSuchMethodException e) {
+        // A superclass may declare the method.
+      } catch (LinkageError e) {
+        return true; // Another method names a missing optional class; an extra call is harmless.
+      }
+    }
+    return false;
   }
 
   /** Returns 5 minutes, regardless of {@code handlers.timeout}. */

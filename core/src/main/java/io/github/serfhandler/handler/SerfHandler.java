@@ -158,6 +158,11 @@ public class SerfHandler implements Handler {
     return current;
   }
 
+  /** Sets the node for a call that does not come through {@link #handle}. */
+  final void attach(LocalNode where) {
+    node = where;
+  }
+
   /** Logs a line at INFO. */
   protected final void log(String text) {
     node().log(System.Logger.Level.INFO, name() + ": " + text);

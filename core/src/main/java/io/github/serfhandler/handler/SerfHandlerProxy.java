@@ -2,6 +2,7 @@ package io.github.serfhandler.handler;
 
 import io.github.serfhandler.catalog.NameRules;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,10 +20,12 @@ public final class SerfHandlerProxy {
 
   private final Map<String, Set<Handler>> byRole = new TreeMap<>();
   private final Set<Handler> all = new LinkedHashSet<>();
+  private final Map<Handler, Handler> callbacks = new HashMap<>();
 
   /**
    * Adds a handler for a role or for a comma-separated list of roles. The handlers of a role run in
-   * the order of their registration.
+   * the order of their registration. If the handler overrides {@link ConfigHandler#configChanged},
+   * it is followed by a handler named {@code NAME.configChanged}, which calls that method.
    *
    * @throws IllegalArgumentException if the role is empty or contains {@code :}
    */
@@ -36,8 +39,18 @@ public final class SerfHandlerProxy {
       handlers.add(handler);
       byRole.put(each, handlers);
     }
-    all.add(handler);
-    return this;
+    if (all.add(handler) && handler instanceof ConfigHandler config) {
+      int twins = 0;
+      for (Handler other : callbacks.keySet()) {
+        twins += other.name().equals(handler.name()) ? 1 : 0;
+      }
+      Handler created = config.callbacks(twins == 0 ? "" : " #" + (twins + 1));
+      if (created != null) {
+        callbacks.put(handler, created);
+      }
+    }
+    Handler caller = callbacks.get(handler);
+    return caller == null ? this : register(role, caller);
   }
 
   /** Returns the handlers of a node with these roles, each once. */

@@ -3,7 +3,6 @@ package com.example.fleet;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.handler.BalancedConsumerHandler;
-import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.HandlerProvider;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
@@ -22,7 +21,7 @@ public final class FleetHandlers implements HandlerProvider {
     proxy.register("web", new WebHandler(new VersionFile()));
     proxy.register("mysql", new DatabaseHandler(new CopyBackup()));
     proxy.register("balancer", balancer());
-    proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
+    proxy.register(SerfHandlerProxy.DEFAULT, new MaintenanceHandler());
   }
 
   /** Writes the servers of the product shop to a second configuration file of HAProxy. */

@@ -70,6 +70,18 @@ class FleetHandlersTest {
   }
 
   @Test
+  void theMaintenanceNoticeFollowsItsKey() {
+    TestNode node = node("any", "").tag("products", "shop");
+    String key = "\"p\":\"shop\",\"k\":\"maintenance\"";
+
+    node.userEvent("config_updated", "{" + key + ",\"v\":1,\"c\":{\"message\":\"Back at 9\"}}");
+    assertThat(conf.resolve("maintenance.txt")).hasContent("Back at 9");
+
+    node.userEvent("config_deleted", "{" + key + ",\"v\":2}");
+    assertThat(conf.resolve("maintenance.txt")).doesNotExist();
+  }
+
+  @Test
   void theServiceLoaderFindsTheHandlers() {
     assertThat(ServiceLoader.load(io.github.serfhandler.handler.HandlerProvider.class))
         .anyMatch(FleetHandlers.class::isInstance);

@@ -8,6 +8,8 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberEvent;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.handler.ConfigChange;
+import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.ConsumerHandler;
 import io.github.serfhandler.handler.HandlerCall.Outcome;
 import io.github.serfhandler.handler.SerfHandler;
@@ -52,6 +54,36 @@ class TestNodeTest {
 
   private final Recording handler = new Recording();
   private final TestNode node = TestNode.named("web1").role("web").running("web", handler);
+
+  @Test
+  void reportsConfigurationAndRetriesAFailureAtTheNextMemberEvent(@TempDir Path folder) {
+    List<String> changes = new ArrayList<>();
+    ConfigHandler config =
+        new ConfigHandler() {
+          @Override
+          protected void configChanged(ConfigChange change) {
+            changes.add(change.toString());
+            if (changes.size() == 1) {
+              throw new IllegalStateException("broken");
+            }
+          }
+        };
+    node.tag("products", "shop").confDir(folder).running("default", config);
+    String update = "{\"p\":\"shop\",\"k\":\"db\",\"v\":3,\"c\":{}}";
+
+    EventResult result = node.query("config_updated", update);
+    assertThat(result.answerText()).isEqualTo("ok");
+    assertThat(result.failures()).hasSize(1);
+    assertThat(node.userEvent("config_updated", update).failures()).isEmpty();
+    assertThat(changes).hasSize(1);
+    assertThat(node.joins(TestNode.member("a", "10.0.0.7")).failures()).isEmpty();
+    assertThat(node.joins(TestNode.member("b", "10.0.0.8")).failures()).isEmpty();
+    assertThat(node.userEvent("config_deleted", "{\"p\":\"shop\",\"k\":\"db\",\"v\":4}").failures())
+        .isEmpty();
+
+    assertThat(changes)
+        .containsExactly("shop/db version 3", "shop/db version 3", "shop/db version 4 (deleted)");
+  }
 
   @Test
   void callsTheHandlerOfAUserEvent() {

@@ -43,7 +43,11 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     registry.listen(Stage.DIAGNOSTICS, this);
     registry.listen(Stage.HANDLERS, handlers);
     registry.report(context.timing().retryGrace(), handlers::problems);
+    if (context.settings().value(SettingsTable.CONFIG_SYNC)) {
+      registry.report(Duration.ZERO, handlers::configurationProblems);
+    }
     registry.metrics.add(handlers::collect);
+    registry.housekeeping.add(handlers::retryCallbacks);
     registry.housekeeping.add(handlers::writeStatus);
     registry.onForcedStop.add(() -> handlers.stopAt(System.nanoTime()));
   }

@@ -28,6 +28,7 @@ import io.github.serfhandler.handler.HandlerProvider;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.ForkedEvent;
+import io.github.serfhandler.handler.dispatch.MissingConfigHandler;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.handler.dispatch.OneShotRun;
 import io.github.serfhandler.problem.Reason;
@@ -133,6 +134,9 @@ final class EventCommand implements Command.Work {
               settings.value(SettingsTable.HANDLERS_TIMEOUT),
               OneShotRun.INTERRUPT_TIMEOUT,
               settings.value(SettingsTable.HANDLERS_ANSWER_LIMIT));
+      if (forked.event() instanceof QueryEvent query && !report.handled() && !report.failed()) {
+        invocation.out().writeBytes(MissingConfigHandler.response(proxy, query, node).bytes());
+      }
     } catch (SettingsException e) {
       log.log(Level.ERROR, "", e);
       if (forked.event() instanceof QueryEvent query) {

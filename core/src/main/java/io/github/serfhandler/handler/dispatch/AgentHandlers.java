@@ -150,6 +150,10 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   private final AtomicLong passes = new AtomicLong();
   private volatile boolean isAgentReachable;
+
+  /** Whether these handlers are stopping; their successors then make the remaining callbacks. */
+  private volatile boolean isFinishing;
+
   private long nextStatus = System.nanoTime();
   private boolean closed;
 
@@ -190,6 +194,19 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       }
       HandlerQueue queue = new HandlerQueue(handler, context, known.getOrDefault(name, Map.of()));
       queues.put(name, queue);
+      if (handler instanceof ConfigCallbacks callbacks) {
+        callbacks.watch(replica, queue::isOpen, () -> triggerCallbacks(queue));
+      }
+    }
+  }
+
+  /** Runs a queue's {@link ConfigCallbacks} if they have work. Thread-safe. */
+  private void triggerCallbacks(HandlerQueue queue) {
+    if (queue.handler() instanceof ConfigCallbacks callbacks
+        && !isFinishing
+        && queue.isOpen()
+        && callbacks.schedule(node.subscription().products())) {
+      queue.add(new Delivery(ConfigCallbacks.TRIGGER, 1, "", (query, answer, by) -> {}, NO_WAIT));
     }
   }
 
@@ -225,6 +242,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     for (HandlerQueue queue : queues.values()) {
       if (handlers.contains(queue.handler())) {
         queue.update(last);
+        triggerCallbacks(queue);
       } else {
         queue.close();
       }
@@ -324,6 +342,12 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       (none ? counters.noHandler : counters.notHandled).incrementAndGet();
       String reason = none ? Messages.noHandler(self.roles()) : Messages.NOT_HANDLED;
       log.log(Level.INFO, Messages.of(event) + ": " + reason);
+      if (event instanceof QueryEvent query) {
+        Payload response = MissingConfigHandler.response(proxy, query, node);
+        if (!response.isEmpty()) {
+          responder.send(query, response, "agent");
+        }
+      }
       return;
     }
     if (Messages.isPublication(event)) {
@@ -459,6 +483,17 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     queues.forEach((name, queue) -> queue.collect(name, sink));
   }
 
+  /** Retries the failed configuration callbacks that are due. */
+  public void retryCallbacks() {
+    queues.values().forEach(this::triggerCallbacks);
+  }
+
+  /** Returns the problem of a node whose handlers ignore configuration, if any. Thread-safe. */
+  public List<Problem> configurationProblems() {
+    // The roles are unknown before the first pass.
+    return node.self().name().isEmpty() ? List.of() : MissingConfigHandler.problems(proxy, node);
+  }
+
   /** Writes the status files if something has changed, at most once per second. */
   public void writeStatus() {
     long now = System.nanoTime();
@@ -500,7 +535,16 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
-    statuses().forEach(handler -> found.addAll(handler.problems()));
+    for (HandlerQueue queue : queues.values()) {
+      List<Problem> own = new ArrayList<>();
+      queue.status().ifPresent(status -> own.addAll(status.problems()));
+      if (queue.handler() instanceof ConfigCallbacks callbacks && queue.isOpen()) {
+        // The callbacks report failures by key, because a call for another key proves nothing.
+        own.removeIf(problem -> problem.code() == ProblemCode.HANDLER_FAILING);
+        own.addAll(callbacks.problems(System.nanoTime()));
+      }
+      found.addAll(own);
+    }
     String reason = reader.problem();
     if (!reason.isEmpty() && isAgentReachable) {
       found.add(
@@ -536,6 +580,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    * @param last whether no new handlers take over
    */
   public boolean finish(boolean last) throws InterruptedException {
+    isFinishing = true;
     reader.holdForNextHandlers(!last);
     // Check in this order, because an event moves from the reader to the queues.
     if (last && !ending && !(reader.hasDeliveredAll() && isIdle())) {
@@ -571,6 +616,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       return;
     }
     closed = true;
+    isFinishing = true;
     try {
       boolean unused = reader.stop();
       stopQueues();

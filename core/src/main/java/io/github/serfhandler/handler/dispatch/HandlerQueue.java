@@ -334,7 +334,7 @@ final class HandlerQueue {
         .formatted(
             handler.name(),
             call.stuck ? "is stuck on" : "is still processing",
-            Messages.of(call.event));
+            describe(call.event));
   }
 
   /**
@@ -464,14 +464,20 @@ final class HandlerQueue {
     return end;
   }
 
+  private static String describe(SerfEvent event) {
+    return ConfigCallbacks.isTrigger(event) ? "a configuration change" : Messages.of(event);
+  }
+
   private void log(SerfEvent event, HandlerCall call) {
     Level level = Level.DEBUG;
     if (call.failed()) {
       level = Level.WARNING;
-    } else if (!(event instanceof MemberEvent) && !Messages.isRoutine(event)) {
+    } else if (!(event instanceof MemberEvent)
+        && !Messages.isRoutine(event)
+        && !ConfigCallbacks.isTrigger(event)) {
       level = Level.INFO; // A user sent this event and will look for its result in the log.
     }
-    context.log().log(level, Messages.of(event) + ": " + Messages.of(call));
+    context.log().log(level, describe(event) + ": " + Messages.of(call));
     Throwable failure = call.failure().orElse(null);
     if (failure != null && !(failure instanceof HandlerException)) {
       context.log().log(Level.DEBUG, "", failure);
@@ -486,7 +492,7 @@ final class HandlerQueue {
     log(
         Level.WARNING,
         " exceeded its timeout of %d ms (handlers.timeout, or its own) on %s and is being interrupted"
-            .formatted(timeout.toMillis(), Messages.of(call.event)));
+            .formatted(timeout.toMillis(), describe(call.event)));
     call.thread.interrupt();
     Future<?> unused = after(context.limits().stuckAfter(), () -> markStuck(call));
   }
@@ -500,7 +506,7 @@ final class HandlerQueue {
     log(
         Level.ERROR,
         " is stuck: it ignored its interrupt and is still processing "
-            + Messages.of(call.event)
+            + describe(call.event)
             + ", and receives no further events until it returns; fix the handler and restart serf-handler");
   }
 

@@ -18,6 +18,7 @@ import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -153,7 +154,9 @@ final class DryRun {
   private static Result result(String node, Payload answer, boolean isChecked) {
     Preview preview = Queries.Config.PREVIEW.response(node, answer).orElse(null);
     if (preview == null) {
-      return new Result("unknown", "unexpected response: " + ProductNodes.firstLine(answer));
+      String line = ProductNodes.firstLine(answer);
+      return new Result(
+          "unknown", ResponseToken.ERROR.read(line).orElse("unexpected response: " + line));
     }
     if (!preview.rejection().isEmpty()) {
       return new Result(REJECTS, preview.rejection());
