@@ -528,12 +528,35 @@ class LocalServiceCommandsTest {
     answerNext("fake=ok");
     assertThat(waiting("drain", "shop/web", "1m").err())
         .contains("lb1: serf-handler does not respond");
-    assertThat(agent.requests("query")).hasSize(1);
+    assertThat(agent.requests("query"))
+        .as("only one query has Serf's full timeout")
+        .filteredOn(query -> Long.valueOf(0).equals(query.field("Timeout")))
+        .hasSize(1);
+    int before = agent.requests("query").size();
     answerNext("lb1=not yet: HAProxy uses it", "fake=ok");
     answerNext("fake=ok", "lb1=ok");
     Run drain = waiting("drain", "shop/web", "1m");
     assertThat(drain.status()).as(drain.toString()).isZero();
-    assertThat(agent.requests("query")).hasSize(3);
+    assertThat(agent.requests("query")).hasSize(before + 2);
+  }
+
+  @Test
+  void drainWaitsForADaemonThatHasJustStartedOnASerfOnlyNode() throws IOException {
+    knowNoHandlerOnLb1(Long.MAX_VALUE);
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80"),
+        FakeMember.named("lb1").withTag("products", "shop"));
+    answerNext("fake=ok");
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          boolean isStatus = "config_status".equals(exchange.request().field("Name"));
+          String answer = isStatus ? "{\"products\":[]}" : "not yet: HAProxy uses it";
+          exchange.reply(Records.response("lb1", answer.getBytes(UTF_8)));
+          exchange.reply(Records.done());
+        });
+    assertDrainWaitsForLb1();
   }
 
   /** Responds to the next query with these responses, in order. Each has the form NODE=TEXT. */

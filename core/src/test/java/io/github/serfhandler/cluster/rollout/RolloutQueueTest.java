@@ -250,6 +250,18 @@ class RolloutQueueTest {
   }
 
   @Test
+  void waitsForADaemonThatHasJustStartedOnASerfOnlyNode() throws Exception {
+    Follower web1 = new Follower("web1");
+    SimulatedNode slow = cluster.nodes.get(3);
+    slow.isUp = false;
+    web1.host.serfOnly.add(slow.name);
+    web1.host.started.add(slow.name);
+    web1.finds("new");
+    runFor(3);
+    assertThat(web1.host.awaited).contains(slow.name);
+  }
+
+  @Test
   void believesAUserThatSeemsToHaveOnlySerf() throws Exception {
     Follower web1 = new Follower("web1");
     web1.host.serfOnly.add("node0");

@@ -42,6 +42,9 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   /** The nodes that are known to have only Serf. */
   final Set<String> serfOnly = new HashSet<>();
 
+  /** Those of {@link #serfOnly} on which a daemon has started since. */
+  final Set<String> started = new HashSet<>();
+
   /** The nodes that any query has waited for. */
   final Set<String> awaited = new HashSet<>();
 
@@ -149,6 +152,11 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   @Override
   public Set<String> serfOnly(Catalog members) {
     return serfOnly;
+  }
+
+  @Override
+  public Set<String> running(Set<String> nodes) {
+    return started;
   }
 
   @Override
