@@ -21,7 +21,6 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,7 +72,8 @@ final class AgentCommand {
     boolean isDev = invocation.value(DEV);
     for (Setting<?> option : List.of(NODES, EMPTY)) {
       if (!isDev && invocation.given(option).isPresent()) {
-        throw new UsageException("%1$s requires --dev; add --dev or remove %1$s".formatted(option.flag()));
+        throw new UsageException(
+            "%1$s requires --dev; add --dev or remove %1$s".formatted(option.flag()));
       }
     }
     if (isDev && isFlag(invocation.settings(), SettingsTable.RPC_AUTH)) {
@@ -160,7 +160,12 @@ final class AgentCommand {
             .get(SettingsTable.RPC_ADDR)
             .filter(address -> isFlag(settings, SettingsTable.RPC_ADDR));
     return DevCluster.start(
-        rpcAddr, invocation.value(NODES), products, DEV_START_LIMIT, System.getenv(), stop::requested);
+        rpcAddr,
+        invocation.value(NODES),
+        products,
+        DEV_START_LIMIT,
+        System.getenv(),
+        stop::requested);
   }
 
   /**

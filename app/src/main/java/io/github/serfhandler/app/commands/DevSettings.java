@@ -1,23 +1,23 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.KnownNodes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.nio.file.Path;
-import io.github.serfhandler.app.cli.FailedException;
 
 /** Derives the settings of a development node from those that the user has given. Stateless. */
 final class DevSettings {
@@ -25,7 +25,6 @@ final class DevSettings {
 
   /** The default port of Consul's HTTP API, where Consul clients expect it. */
   private static final int API_PORT = 8500;
-
 
   /** The variables that the launcher applies. */
   private static final Set<String> LAUNCHER = Set.of("SERF_HANDLER_HEAP", "SERF_HANDLER_JAVA_HOME");
@@ -36,8 +35,7 @@ final class DevSettings {
    * Returns settings that point to the first private Serf agent, and enable the DNS server, the
    * HTTP API and its keys.
    */
-  static Settings of(Settings settings, DevCluster cluster)
-      throws IOException {
+  static Settings of(Settings settings, DevCluster cluster) throws IOException {
     InetSocketAddress agent = cluster.nodes().get(0).rpcAddr();
     // Derive the ports from the RPC address, so that clusters that start concurrently try different
     // ports.
@@ -53,7 +51,8 @@ final class DevSettings {
       own = own.with(SettingsTable.API_KV, true, "--dev");
     }
     if (isThrowaway(own, !cluster.hasExamples())) {
-      own = own.with(SettingsTable.CONF_DIR, cluster.directory().resolve(DevCluster.FIRST), "--dev");
+      own =
+          own.with(SettingsTable.CONF_DIR, cluster.directory().resolve(DevCluster.FIRST), "--dev");
     }
     own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
@@ -66,7 +65,6 @@ final class DevSettings {
         ? own
         : own.with(listen, DevCluster.freeAddress(port), "--dev");
   }
-
 
   /** Returns the products of an empty node. The default is Consul's default datacenter. */
   static List<String> products(Settings settings) {
@@ -92,7 +90,9 @@ final class DevSettings {
     Path own = settings.value(SettingsTable.CONF_DIR).toAbsolutePath().normalize();
     for (Path directory : List.of(own, Objects.requireNonNullElse(own.getParent(), own))) {
       String owner =
-          new AgentClient(settings.with(SettingsTable.CONF_DIR, directory, "--dev")).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse).self();
+          new AgentClient(settings.with(SettingsTable.CONF_DIR, directory, "--dev"))
+              .saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse)
+              .self();
       if (!owner.isEmpty() && !owner.equals(DevCluster.FIRST)) {
         throw new FailedException(
             "cannot start a development node in %s: %s holds the data of the node %s; choose another directory with --conf-dir"
@@ -118,7 +118,8 @@ final class DevSettings {
     }
     InetSocketAddress api = settings.value(SettingsTable.API_LISTEN);
     InetAddress host = new InetSocketAddress(api.getHostString(), 0).getAddress();
-    if (settings.get(SettingsTable.API_TOKEN).isEmpty() && (host == null || !host.isLoopbackAddress())) {
+    if (settings.get(SettingsTable.API_TOKEN).isEmpty()
+        && (host == null || !host.isLoopbackAddress())) {
       warnings.add(
           "everyone who can reach %s can change this development node; to restrict that, add --api-token-file"
               .formatted(settings.text(SettingsTable.API_LISTEN)));

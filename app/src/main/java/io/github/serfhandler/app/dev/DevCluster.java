@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * A private cluster of 1 to 9 real Serf agents on the loopback interface. Thread-safe.
  *
  * <p>It is isolated from every other Serf agent. Its RPC ports are free ports from 17373 upwards,
- * never Serf's 7373, where other programs expect this machine's Serf agent. The first Serf agent gossips
- * on {@code 127.0.0.1}, so that its services may listen there, and the others on {@code 127.0.0.12}
- * and up. They use no mDNS, and a key unique to this cluster.
+ * never Serf's 7373, where other programs expect this machine's Serf agent. The first Serf agent
+ * gossips on {@code 127.0.0.1}, so that its services may listen there, and the others on {@code
+ * 127.0.0.12} and up. They use no mDNS, and a key unique to this cluster.
  *
  * <p>Configuration files and logs are kept in a temporary directory that only this user can read.
  * {@link #close} removes it.
@@ -55,7 +55,11 @@ public final class DevCluster implements AutoCloseable {
   private @Nullable InetSocketAddress firstGossip;
 
   private DevCluster(
-      Path serf, List<String> products, Map<String, String> environment, Duration timeout, BooleanSupplier cancelled)
+      Path serf,
+      List<String> products,
+      Map<String, String> environment,
+      Duration timeout,
+      BooleanSupplier cancelled)
       throws IOException {
     this.serf = serf;
     this.products = products;
@@ -172,9 +176,11 @@ public final class DevCluster implements AutoCloseable {
   private int startAgent(int number, @Nullable InetSocketAddress wanted, int port)
       throws IOException, InterruptedException {
     InetSocketAddress rpc = wanted != null ? wanted : freeAddress(loopback(1), port);
-    InetSocketAddress gossip = freeAddress(loopback(number == 1 ? 1 : 10 + number), FIRST_GOSSIP_PORT);
+    InetSocketAddress gossip =
+        freeAddress(loopback(number == 1 ? 1 : 10 + number), FIRST_GOSSIP_PORT);
     String name = "dev" + number;
-    Map<String, String> tags = hasExamples() ? tags(number) : Map.of("products", String.join(":", products));
+    Map<String, String> tags =
+        hasExamples() ? tags(number) : Map.of("products", String.join(":", products));
     String config = ChildAgent.config(name, tags, gossip, rpc, encryptKey, firstGossip);
     ChildAgent agent = ChildAgent.start(serf, name, rpc, config, directory, environment);
     agents.add(agent);
@@ -203,8 +209,8 @@ public final class DevCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the tags of a node with example services. The first node, whose view the files show, belongs to shop and can
-   * observe the service {@code public} of blog.
+   * Returns the tags of a node with example services. The first node, whose view the files show,
+   * belongs to shop and can observe the service {@code public} of blog.
    */
   static Map<String, String> tags(int number) {
     if (number == 1) {

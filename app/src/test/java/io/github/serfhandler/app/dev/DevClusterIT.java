@@ -102,7 +102,8 @@ class DevClusterIT {
         };
     Map<String, String> environment = Map.of("PATH", folder + ":" + System.getenv("PATH"));
     assertThatThrownBy(
-            () -> DevCluster.start(Optional.of(rpc), 1, List.of(), LIMIT, environment, whileStarting))
+            () ->
+                DevCluster.start(Optional.of(rpc), 1, List.of(), LIMIT, environment, whileStarting))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("address already in use");
     assertThat(others).hasSize(1);
@@ -134,7 +135,8 @@ class DevClusterIT {
             DevCluster.start(
                 hasRpcAddr ? Optional.of(rpc(7)) : Optional.empty(),
                 2,
-                List.of(), LIMIT,
+                List.of(),
+                LIMIT,
                 Map.of("PATH", folder + ":" + System.getenv("PATH")),
                 whileStarting);
         Listener other = others.get(0)) {

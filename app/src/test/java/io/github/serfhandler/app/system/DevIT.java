@@ -16,9 +16,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -149,13 +149,15 @@ class DevIT {
   /** Sends a request with curl, and returns the status and the body. */
   private String curl(int port, String path, String options) {
     String url = "http://127.0.0.1:" + port + path;
-    PackagedProgram curl = programs.shell(temp, "curl -s -m 60 -w '%{http_code}' " + options + " '" + url + "' || :");
+    PackagedProgram curl =
+        programs.shell(temp, "curl -s -m 60 -w '%{http_code}' " + options + " '" + url + "' || :");
     assertThat(curl.status()).isZero();
     return curl.out();
   }
 
   private PackagedProgram startEmpty(int port, String... options) {
-    List<String> args = new ArrayList<>(List.of("agent", "--dev", "--empty", "--api-listen=127.0.0.1:" + port));
+    List<String> args =
+        new ArrayList<>(List.of("agent", "--dev", "--empty", "--api-listen=127.0.0.1:" + port));
     args.addAll(List.of(options));
     PackagedProgram program =
         programs.start(
@@ -173,12 +175,16 @@ class DevIT {
     assertThat(curl(port, "/v1/kv/foo", "-X PUT -d bar")).isEqualTo("true200");
     assertThat(curl(port, "/v1/kv/foo?raw", "-H 'Host: host.docker.internal'")).isEqualTo("bar200");
     assertThat(curl(port, "/v1/kv/foo", "-X DELETE -H 'Host: example.com'")).endsWith("403");
-    assertThat(curl(port, "/v1/kv/foo", "-X DELETE -H 'Origin: http://example.com'")).endsWith("403");
+    assertThat(curl(port, "/v1/kv/foo", "-X DELETE -H 'Origin: http://example.com'"))
+        .endsWith("403");
     String register = "-X PUT -d '{\"Name\": \"app\", \"Port\": 8080}'";
     assertThat(curl(port, "/v1/agent/service/register", register)).isEqualTo("200");
-    assertThat(curl(port, "/v1/catalog/service/app", "")).contains("\"ServiceAddress\":\"127.0.0.1\"");
+    assertThat(curl(port, "/v1/catalog/service/app", ""))
+        .contains("\"ServiceAddress\":\"127.0.0.1\"");
     assertThat(program.terminate()).isZero();
-    assertThat(program.err()).contains("--dev ignores SERF_HANDLER_API_KV").doesNotContain("everyone");
+    assertThat(program.err())
+        .contains("--dev ignores SERF_HANDLER_API_KV")
+        .doesNotContain("everyone");
     Matcher files = Pattern.compile("Files: (.*)/dev1/").matcher(program.err());
     assertThat(files.find()).isTrue();
     assertThat(Path.of(files.group(1))).doesNotExist();
@@ -211,7 +217,8 @@ class DevIT {
     try (FakeAgent serf = FakeAgent.start()) {
       serf.members(FakeMember.named("test1").withTag("products", "p"));
       PackagedProgram real = programs.start("agent", "--rpc-addr=" + serf.rpcAddr(), conf.option());
-      Waiting.until("the known nodes", () -> assertThat(conf.file(".serf-handler/nodes.json")).exists());
+      Waiting.until(
+          "the known nodes", () -> assertThat(conf.file(".serf-handler/nodes.json")).exists());
       assertThat(real.terminate()).isZero();
     }
     for (Path directory : List.of(conf.folder(), conf.file("conf"))) {

@@ -97,8 +97,7 @@ final class CatalogData {
       List<Instance> passing,
       List<Instance> used,
       List<Instance> down,
-      List<ServiceEntry> entries,
-      Map<String, Set<String>> tags) {}
+      List<ServiceEntry> entries) {}
 
   private final Snapshot snapshot;
   private final Map<String, NodeEntry> nodes = new LinkedHashMap<>();
@@ -108,9 +107,6 @@ final class CatalogData {
 
   /** By datacenter key. The next catalog takes them over. */
   private final Map<String, RoutedServices> routed = new HashMap<>();
-
-  /** The tags of each service, by datacenter key and service name. */
-  private final Map<String, Map<String, Set<String>>> tags = new HashMap<>();
 
   /** Whether all nodes are as in the previous catalog, so that no entry needs a new node. */
   private final boolean hasSameNodes;
@@ -163,12 +159,10 @@ final class CatalogData {
                   (service, instances) -> {
                     Built own = entries(product, service, service, instances, earlier);
                     entries.put(service, own.entries());
-                    addTags(product, own);
                     if (joined) {
                       String name = product + "-" + service;
                       Built named = entries(product, service, name, instances, earlier);
                       all.merge(name, named.entries(), CatalogData::joined);
-                      addTags(JOINED, named);
                     }
                   });
               route(product, entries, previous);
@@ -180,19 +174,12 @@ final class CatalogData {
     }
   }
 
-  private void addTags(String datacenter, Built service) {
-    Map<String, Set<String>> all = tags.computeIfAbsent(datacenter, key -> new HashMap<>());
-    service
-        .tags()
-        .forEach((name, own) -> all.computeIfAbsent(name, key -> new HashSet<>()).addAll(own));
-  }
-
   private void route(
       String key, Map<String, List<ServiceEntry>> services, @Nullable CatalogData previous) {
     RoutedServices last = previous == null ? null : previous.routed.get(key);
     routed
         .computeIfAbsent(key, unused -> last == null ? new RoutedServices() : last)
-        .apply(services, tags.computeIfAbsent(key, unused -> new HashMap<>()));
+        .apply(services);
   }
 
   /** Concatenates the entries of services whose names collide, such as a-b/c and a/b-c. */
@@ -255,8 +242,7 @@ final class CatalogData {
       return last;
     }
     List<ServiceEntry> entries = build(product, service, name, instances);
-    Built next = new Built(instances, passing, used, down, entries, new HashMap<>());
-    Datacenter.addTags(entries, entry -> true, next.tags());
+    Built next = new Built(instances, passing, used, down, entries);
     // A reason that the registration does not give can arrive later.
     if (down.stream().allMatch(one -> !reasonOf(one).isEmpty())) {
       built.put(key, next);

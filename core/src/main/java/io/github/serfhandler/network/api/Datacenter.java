@@ -95,7 +95,7 @@ record Datacenter(
 
   /** Adds the tags of the entries that match the filter, by service name. */
   @SuppressWarnings("ReferenceEquality") // A fast path: most instances share one list of tags.
-  static void addTags(
+  private static void addTags(
       List<ServiceEntry> entries, Predicate<ServiceEntry> filter, Map<String, Set<String>> tags) {
     String lastName = "";
     List<String> lastTags = null;

@@ -18,9 +18,9 @@ import java.util.concurrent.Executor;
  * time in milliseconds, and increase with each change of their part. A part that does not exist has
  * an index too, which increases when that part appears or any part disappears.
  *
- * <p>Indexes can restart at a lower value, for example if a clock was ahead. A query
- * whose index is higher than any issued so far therefore waits only briefly, because its client may
- * have missed a change.
+ * <p>Indexes can restart at a lower value, for example if a clock was ahead. A query whose index is
+ * higher than any issued so far therefore waits only briefly, because its client may have missed a
+ * change.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
 public final class IndexedData<T> {

@@ -16,7 +16,11 @@ record InstanceList(Datacenter datacenter) {
     return other instanceof InstanceList that
         && datacenter.services().keySet().equals(that.datacenter.services().keySet())
         && datacenter.services().entrySet().stream()
-            .allMatch(one -> areSame(one.getValue(), that.datacenter.services().getOrDefault(one.getKey(), List.of())));
+            .allMatch(
+                one ->
+                    areSame(
+                        one.getValue(),
+                        that.datacenter.services().getOrDefault(one.getKey(), List.of())));
   }
 
   @Override

@@ -25,8 +25,8 @@ final class RoutedServices {
   private final IdentityHashMap<List<ServiceEntry>, List<ServiceEntry>> changed =
       new IdentityHashMap<>();
 
-  /** Replaces the entries whose tags conflict, and updates the tags of their services. */
-  void apply(Map<String, List<ServiceEntry>> services, Map<String, Set<String>> tags) {
+  /** Replaces the entries whose tags conflict. */
+  void apply(Map<String, List<ServiceEntry>> services) {
     IdentityHashMap<List<ServiceEntry>, Set<Variant>> next = new IdentityHashMap<>();
     Set<Variant> all = new HashSet<>();
     for (List<ServiceEntry> entries : services.values()) {
@@ -45,10 +45,7 @@ final class RoutedServices {
           if (next.getOrDefault(entries, Set.of()).stream().noneMatch(plan::changes)) {
             return entries;
           }
-          List<ServiceEntry> routed =
-              changed.computeIfAbsent(entries, list -> list.stream().map(this::routed).toList());
-          Datacenter.addTags(routed, entry -> true, tags);
-          return routed;
+          return changed.computeIfAbsent(entries, list -> list.stream().map(this::routed).toList());
         });
   }
 

@@ -315,8 +315,7 @@ public final class RegistrationBody {
       String suffix = all.size() == 1 ? "" : ":" + (checks.size() + 1);
       try {
         checks.add(
-            new RegistrationBody(check.asObject(), source)
-                .check(defaultId + suffix, defaultName));
+            new RegistrationBody(check.asObject(), source).check(defaultId + suffix, defaultName));
       } catch (JsonException e) {
         throw new IllegalArgumentException("Check: " + e.getMessage());
       }

@@ -1,8 +1,5 @@
 package io.github.serfhandler.service.registry;
 
-import io.github.serfhandler.problem.Incident;
-import io.github.serfhandler.service.check.CheckKind;
-import io.github.serfhandler.problem.ProblemCode;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
@@ -10,8 +7,11 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;

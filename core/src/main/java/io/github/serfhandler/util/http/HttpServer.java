@@ -568,7 +568,8 @@ public final class HttpServer implements AutoCloseable {
           connection(request) instanceof SocketConnector.Connection local
               ? local.sender()
               : Sender.UNKNOWN;
-      return !sender.trusted() && (token == null ? isDevelopment : token.authenticates(request, query))
+      return !sender.trusted()
+              && (token == null ? isDevelopment : token.authenticates(request, query))
           ? sender.withToken()
           : sender;
     }

@@ -207,7 +207,8 @@ class RegistrationApiTest {
 
     assertThat(only().checks())
         .hasSize(2)
-        .allSatisfy(one -> assertThat(one.target().get(0)).contains(reason).doesNotContain("secret"));
+        .allSatisfy(
+            one -> assertThat(one.target().get(0)).contains(reason).doesNotContain("secret"));
     assertThat(send("GET", "/v1/agent/health/service/id/web", "").statusCode()).isEqualTo(503);
     assertThat(log.lines()).hasSize(2).allMatch(line -> line.contains(reason));
     LocalServices next = new LocalServices(Clock.systemUTC());

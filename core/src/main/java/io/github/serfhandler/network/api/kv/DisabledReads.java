@@ -1,10 +1,10 @@
 package io.github.serfhandler.network.api.kv;
 
+import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.kv.KvMapping;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.client.SafeText;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -36,19 +36,25 @@ final class DisabledReads {
 
   /** Sets the keys that the API would serve. */
   synchronized void published(List<Key> keys) {
-    names = keys.stream().flatMap(key -> Stream.of(key.toString(), KvMapping.ALIAS_FOLDER + key)).toList();
+    names =
+        keys.stream()
+            .flatMap(key -> Stream.of(key.toString(), KvMapping.ALIAS_FOLDER + key))
+            .toList();
   }
 
   /** Reports a request for a key, or for all keys that begin with it. */
   synchronized void report(String key, boolean isPrefix) {
-    boolean exists = names.stream().anyMatch(one -> isPrefix ? one.startsWith(key) : one.equals(key));
+    boolean exists =
+        names.stream().anyMatch(one -> isPrefix ? one.startsWith(key) : one.equals(key));
     long now = System.nanoTime();
     if (now - reportedAt.getOrDefault(exists, now - INTERVAL_NANOS) >= INTERVAL_NANOS) {
       reportedAt.put(exists, now);
       String summary =
           "an application has requested %s, but the key-value API is disabled; set api.kv: on"
               .formatted(exists ? "published configuration" : "a key");
-      String message = "cannot serve the key %s: the key-value API is disabled; set api.kv: on".formatted(SafeText.quote(key));
+      String message =
+          "cannot serve the key %s: the key-value API is disabled; set api.kv: on"
+              .formatted(SafeText.quote(key));
       log.log(Level.WARNING, new Incident(ProblemCode.KV_DISABLED, exists, summary, message));
     }
   }

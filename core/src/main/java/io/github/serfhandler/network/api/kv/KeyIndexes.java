@@ -10,8 +10,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * Keeps the indexes of keys within a signed 32-bit integer, which some clients require, and rising
  * across restarts. Not thread-safe, except for the static methods.
  *
- * <p>Indexes are reserved in blocks, and a new process begins after the last saved block. If that is
- * lost, it begins at the seconds since 2026. A random gap makes it unlikely that two nodes, or a
+ * <p>Indexes are reserved in blocks, and a new process begins after the last saved block. If that
+ * is lost, it begins at the seconds since 2026. A random gap makes it unlikely that two nodes, or a
  * restored machine, use one index for different values.
  *
  * <p>Earlier releases used the milliseconds since 1970, and some clients ignore every response with

@@ -407,7 +407,8 @@ public final class KeyValues implements AutoCloseable {
       updatePairs(found);
       completeWritten();
     } else {
-      disabledReads.published(found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
+      disabledReads.published(
+          found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
     }
     isLoaded = true;
     listener.accept(index, refreshed);
@@ -519,9 +520,16 @@ public final class KeyValues implements AutoCloseable {
     }
     long sent = wait.index();
     return pairs
-        .await(!many ? key : sender.allowed() ? ALL : OWN, wait.withIndex(KeyIndexes.fromClient(sent)))
+        .await(
+            !many ? key : sender.allowed() ? ALL : OWN, wait.withIndex(KeyIndexes.fromClient(sent)))
         .thenApplyAsync(
-            version -> answer(request, key, many, version.data(), KeyIndexes.forClient(version.index(), sent)),
+            version ->
+                answer(
+                    request,
+                    key,
+                    many,
+                    version.data(),
+                    KeyIndexes.forClient(version.index(), sent)),
             many ? bulkReader : reader);
   }
 

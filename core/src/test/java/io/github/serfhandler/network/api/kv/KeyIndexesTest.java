@@ -19,7 +19,8 @@ class KeyIndexesTest {
 
   private KeyIndexes start(Instant now) {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    return new KeyIndexes(new StateFile(files, folder, KeyIndexes.FILE, System.getLogger("test")), now);
+    return new KeyIndexes(
+        new StateFile(files, folder, KeyIndexes.FILE, System.getLogger("test")), now);
   }
 
   @ParameterizedTest

@@ -161,7 +161,9 @@ class KeyWriterTest {
       assertThat(put("shop/db", "{'a': " + restart + "}")).isEqualTo("true");
       assertThat(put("shop/db?cas=" + last, "{}")).isEqualTo("false");
       long index = modifyIndex("shop/db");
-      assertThat(index).isBetween(last + 1, (long) Integer.MAX_VALUE).isEqualTo(headerIndex("shop/db"));
+      assertThat(index)
+          .isBetween(last + 1, (long) Integer.MAX_VALUE)
+          .isEqualTo(headerIndex("shop/db"));
       last = index;
       stop();
       start();
