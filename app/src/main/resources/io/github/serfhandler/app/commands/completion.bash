@@ -62,6 +62,7 @@ _serf_handler() {
 ||help|;agent;
 |agent|;--dev;
 |agent|;--nodes=;
+|agent|;--empty;
 |agent|;--once;
 |agent|;--check;
 |agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;

@@ -55,6 +55,7 @@ complete -c serf-handler -n '__serf_handler_typed "" "help"' -a prepare-serf -d 
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a agent -d 'runs the daemon: service discovery, configuration and event handlers'
 complete -c serf-handler -n '__serf_handler_typed "agent"' -l dev -d 'start a private development cluster on this machine'
 complete -c serf-handler -n '__serf_handler_typed "agent"' -l nodes -x -d 'number of Serf agents that --dev starts (default 1)'
+complete -c serf-handler -n '__serf_handler_typed "agent"' -l empty -d 'with --dev: no example services, and a temporary directory'
 complete -c serf-handler -n '__serf_handler_typed "agent"' -l once -d 'update the generated files once and exit'
 complete -c serf-handler -n '__serf_handler_typed "agent"' -l check -d 'validate the settings and exit'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "etcd" "services" "why" "config publish" "config set" "config edit" "config rollback" "config delete" "config import" "doctor"' -l products -x -d 'products to subscribe to (default: the local Serf agent\'s products tag)'

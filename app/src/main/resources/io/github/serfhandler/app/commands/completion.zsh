@@ -89,6 +89,8 @@ _serf-handler() {
   [[ $command == ('agent') ]] &&
     flags+=('*--nodes=[number of Serf agents that --dev starts (default 1)]:N:()')
   [[ $command == ('agent') ]] &&
+    flags+=('*--empty[with --dev\: no example services, and a temporary directory]')
+  [[ $command == ('agent') ]] &&
     flags+=('*--once[update the generated files once and exit]')
   [[ $command == ('agent') ]] &&
     flags+=('*--check[validate the settings and exit]')

@@ -59,7 +59,7 @@ final class SettingsPage {
         guard.hold: 30m     # equivalent to hold: 30m nested under guard:
         ```
 
-        - Every command reads one settings file: the file given by `--config`, otherwise by `SERF_HANDLER_CONFIG`, otherwise `/etc/serf-handler/serf-handler.yml`. `agent --dev` reads only a file given by `--config`, and ignores environment variables.
+        - Every command reads one settings file: the file given by `--config`, otherwise by `SERF_HANDLER_CONFIG`, otherwise `/etc/serf-handler/serf-handler.yml`. `agent --dev` reads only a file given by `--config`, and ignores environment variables with a warning.
         - A duration is an integer followed by `ms`, `s`, `m` or `h`.
         - A list is a YAML sequence, or an option that is repeated for each entry. In a single string, separate names, paths and addresses with commas, and put other entries on separate lines. Options replace the list in the file; they do not add to it.
         - `on` and `off` can also be written as `true` and `false`, or `yes` and `no`.
