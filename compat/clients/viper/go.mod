@@ -1,0 +1,8 @@
+module example/client
+
+go 1.23.8
+
+require (
+	github.com/spf13/viper v1.21.0
+	github.com/spf13/viper/remote v1.21.0
+)
