@@ -80,8 +80,6 @@
     <jackson.version>2.22.1</jackson.version>
     <!-- Checks the JSON Schema of the settings in tests. The major version for Jackson 2. -->
     <jsonschema.version>2.0.8</jsonschema.version>
-    <!-- The client of Spring Cloud Consul 4, for a test of the HTTP API. -->
-    <consul-api.version>1.4.5</consul-api.version>
     <!-- Compares the public Java API with that of earlier builds, in a test. -->
     <japicmp.version>0.27.0</japicmp.version>
     <!-- The newest Error Prone that runs on JDK 17 (Debian 12). -->
@@ -215,11 +213,6 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${jsonschema.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.ecwid.consul</groupId>
-        <artifactId>consul-api</artifactId>
-        <version>${consul-api.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.siom79.japicmp</groupId>
