@@ -44,8 +44,10 @@ final class DisabledReads {
 
   /** Reports a request for a key, or for all keys that begin with it. */
   synchronized void report(String key, boolean isPrefix) {
+    // Spring begins with the folder of a profile, and exits before it requests another.
+    String name = key.replaceFirst(",[^/]*/", "/");
     boolean exists =
-        names.stream().anyMatch(one -> isPrefix ? one.startsWith(key) : one.equals(key));
+        names.stream().anyMatch(one -> isPrefix ? one.startsWith(name) : one.equals(name));
     long now = System.nanoTime();
     if (now - reportedAt.getOrDefault(exists, now - INTERVAL_NANOS) >= INTERVAL_NANOS) {
       reportedAt.put(exists, now);
