@@ -114,7 +114,7 @@ final class AgentCommand {
     Settings settings =
         cluster == null ? invocation.settings() : DevSettings.of(invocation.settings(), cluster);
     if (cluster != null) {
-      DevSettings.warnings(settings, System.getenv()).forEach(invocation::warn);
+      DevSettings.warnings(settings, cluster, System.getenv()).forEach(invocation::warn);
     }
     if (invocation.value(ONCE)) {
       invocation.err().print(cluster == null ? "" : Welcome.text(settings, cluster, true));
@@ -146,11 +146,11 @@ final class AgentCommand {
       throws IOException, InterruptedException {
     Settings settings = invocation.settings();
     if (!DevSettings.isThrowaway(settings, invocation.value(EMPTY))) {
+      DevSettings.requireOwnDirectory(settings);
       if (!invocation.value(ONCE)) { // Fail early if another daemon uses the directory.
         Path confDir = settings.value(SettingsTable.CONF_DIR);
         AgentLock.acquire(confDir, (level, text) -> {}, stop::requested).close();
       }
-      DevSettings.requireOwnDirectory(settings);
     }
     List<String> products = invocation.value(EMPTY) ? DevSettings.products(settings) : List.of();
     // Accept only the flag: an address in the --config file refers to this machine's real Serf

@@ -7,11 +7,14 @@ import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.files.StateFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +45,9 @@ final class DevSettings {
     InetSocketAddress usual =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
     int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
+    if (offset == 0 && hasInstalledNode()) {
+      offset = 1; // Its applications must not reach this node while their own is stopped.
+    }
     Settings own = settings.withRpcAddr(agent, "--dev");
     // The example services have no listeners, so disable reachability checks.
     if (own.get(SettingsTable.USES).isEmpty()) {
@@ -56,6 +62,11 @@ final class DevSettings {
     }
     own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
+  }
+
+  private static boolean hasInstalledNode() {
+    return Files.exists(Path.of(NodeFiles.SETUP))
+        || Files.exists(Path.of(NodeFiles.CONF_DIR, StateFile.FOLDER, KnownNodes.FILE));
   }
 
   /** Sets a listen address to a free loopback port, unless it is already configured. */
@@ -101,8 +112,9 @@ final class DevSettings {
     }
   }
 
-  /** Returns the warnings about ignored variables, and about an API that is open to the network. */
-  static List<String> warnings(Settings settings, Map<String, String> environment) {
+  /** Returns the warnings about ignored variables, unknown products, and an API on the network. */
+  static List<String> warnings(
+      Settings settings, DevCluster cluster, Map<String, String> environment) {
     List<String> warnings = new ArrayList<>();
     List<String> ignored =
         environment.entrySet().stream()
@@ -113,8 +125,13 @@ final class DevSettings {
             .toList();
     if (!ignored.isEmpty()) {
       warnings.add(
-          "--dev ignores %s, because the environment may describe a real node; use options instead, such as --products=shop"
+          "--dev ignores %s, because the environment may describe a real node; use the corresponding options instead"
               .formatted(SafeText.escape(String.join(", ", ignored))));
+    }
+    List<String> products = settings.get(SettingsTable.PRODUCTS).orElse(List.of());
+    if (cluster.hasExamples() && !Set.of("shop", "blog", "*").containsAll(products)) {
+      warnings.add(
+          "the example nodes belong only to shop and blog; for other products, add --empty");
     }
     InetSocketAddress api = settings.value(SettingsTable.API_LISTEN);
     InetAddress host = new InetSocketAddress(api.getHostString(), 0).getAddress();

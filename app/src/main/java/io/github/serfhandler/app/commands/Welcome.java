@@ -86,7 +86,8 @@ final class Welcome {
           "cat " + ShellWord.of(settings.value(SettingsTable.CONF_DIR) + "/services.json"));
     }
     commands.add(program + " services");
-    String api = settings.text(SettingsTable.API_LISTEN);
+    String api =
+        settings.text(SettingsTable.API_LISTEN).replaceFirst("^0\\.0\\.0\\.0:", "127.0.0.1:");
     if (!cluster.hasExamples()) {
       commands.add("curl -X PUT -d hello http://" + api + "/v1/kv/greeting");
       return commands;

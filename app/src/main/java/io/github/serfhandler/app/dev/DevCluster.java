@@ -48,7 +48,7 @@ public final class DevCluster implements AutoCloseable {
   private final Map<String, String> environment;
   private final BooleanSupplier cancelled;
   private final long deadline;
-  private final Path directory = Files.createTempDirectory("serf-handler-dev-");
+  private final Path directory = createDirectory();
   private final String encryptKey;
   private final List<ChildAgent> agents = new ArrayList<>();
   private final List<Process> handlers = new ArrayList<>();
@@ -69,6 +69,17 @@ public final class DevCluster implements AutoCloseable {
     byte[] key = new byte[16];
     new SecureRandom().nextBytes(key);
     encryptKey = Base64.getEncoder().encodeToString(key);
+  }
+
+  private static Path createDirectory() throws IOException {
+    try {
+      return Files.createTempDirectory("serf-handler-dev-");
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot create a temporary directory: %s; in a read-only container, add: --tmpfs /tmp"
+              .formatted(e.getMessage()),
+          e);
+    }
   }
 
   /**

@@ -23,7 +23,7 @@ public final class NodeFiles {
   public static final int SERF_PORT = 7946;
 
   static final int PEER_PORT = JoinHost.DEFAULT_PORT;
-  static final String CONF_DIR = "/var/lib/serf-handler";
+  public static final String CONF_DIR = "/var/lib/serf-handler";
   static final String RPC_KEY = "/etc/serf-handler/rpc.key";
   static final String DROP_IN = SETTINGS + ".d/cluster.yml";
   static final String DOCKER_DROP_IN = SETTINGS + ".d/cluster-docker.yml";

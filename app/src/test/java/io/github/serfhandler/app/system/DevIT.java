@@ -222,11 +222,18 @@ class DevIT {
       assertThat(real.terminate()).isZero();
     }
     for (Path directory : List.of(conf.folder(), conf.file("conf"))) {
-      PackagedProgram dev = programs.run("agent", "--dev", "--once", "--conf-dir=" + directory);
+      PackagedProgram dev = programs.run("agent", "--dev", "--conf-dir=" + directory);
       assertThat(dev.status()).isEqualTo(1);
       assertThat(dev.err()).contains("holds the data of the node");
     }
     assertThat(conf.text("services.json")).doesNotContain("dev1");
+    assertThat(conf.file("conf")).doesNotExist();
+  }
+
+  @Test
+  void warnsAboutAProductThatTheExamplesLack() {
+    PackagedProgram program = programs.run("agent", "--dev", "--once", "--products=acme");
+    assertThat(program.err()).contains("for other products, add --empty");
   }
 
   @Test

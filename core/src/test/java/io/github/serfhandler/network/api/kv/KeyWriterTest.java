@@ -144,7 +144,8 @@ class KeyWriterTest {
     assertThat(log.lines(Level.WARNING)).isEmpty();
     stop();
     start(/* showsKeys= */ false);
-    for (String path : List.of("fabio/config?recurse", "other", "config/shop,default/?recurse", "shop/db")) {
+    for (String path :
+        List.of("fabio/config?recurse", "other", "config/shop,default/?recurse", "shop/db")) {
       assertThat(send("GET", path, "").statusCode()).isEqualTo(404);
     }
     // One report for missing keys, and one for published ones.
