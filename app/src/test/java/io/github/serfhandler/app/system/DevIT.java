@@ -206,9 +206,13 @@ class DevIT {
   void listensBeyondLoopbackOnlyIfAnOptionSaysSo() throws IOException {
     Path file = Files.writeString(temp.resolve("settings.yml"), "api.listen: 0.0.0.0:8500\n");
     String listen = "--api-listen=0.0.0.0:8500";
-    assertThat(programs.run("agent", "--check", "--dev", listen).status()).isZero();
-    assertThat(programs.run("agent", "--check", listen).status()).isEqualTo(2);
-    assertThat(programs.run("agent", "--check", "--dev", "--config=" + file).status()).isEqualTo(2);
+    try (FakeAgent serf = FakeAgent.start()) {
+      String rpc = "--rpc-addr=" + serf.rpcAddr();
+      assertThat(programs.run("agent", "--check", rpc, "--dev", listen).status()).isZero();
+      assertThat(programs.run("agent", "--check", rpc, listen).status()).isEqualTo(2);
+      assertThat(programs.run("agent", "--check", rpc, "--dev", "--config=" + file).status())
+          .isEqualTo(2);
+    }
   }
 
   @Test

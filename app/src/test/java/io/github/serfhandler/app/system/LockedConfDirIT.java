@@ -95,11 +95,15 @@ class LockedConfDirIT {
         .contains(conf.folder().toString(), "process " + pid + ";");
   }
 
+  /** The message depends on whether the daemon has saved its nodes yet. */
   @Test
   void rejectsADaemonInDevelopmentMode() {
     PackagedProgram dev = programs.run("agent", "--dev", conf.option());
     assertThat(dev.status()).isEqualTo(1);
-    assertThat(dev.err().lines()).singleElement().asString().contains("another serf-handler");
+    assertThat(dev.err().lines())
+        .singleElement()
+        .asString()
+        .containsAnyOf("holds the data of the node", "another serf-handler");
   }
 
   @Test
