@@ -4,9 +4,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -73,9 +74,11 @@ public final class IndexedData<T> {
     synchronized (this) {
       Map<String, ?> before = parts;
       long next = last + 1;
+      Set<String> changed = new HashSet<>();
       newParts.forEach(
           (part, content) -> {
             if (!content.equals(before.get(part))) {
+              changed.add(part);
               indexes.put(part, next);
               last = next;
             }
@@ -88,7 +91,8 @@ public final class IndexedData<T> {
       parts = newParts;
       waiting.forEach(
           (query, part) -> {
-            if (!Objects.equals(newParts.get(part), before.get(part))) {
+            if (changed.contains(part)
+                || (before.containsKey(part) && !newParts.containsKey(part))) {
               woken.add(query);
             }
           });
