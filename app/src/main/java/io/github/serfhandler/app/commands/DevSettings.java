@@ -46,7 +46,8 @@ final class DevSettings {
         new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
     int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
     if (offset == 0 && hasInstalledNode()) {
-      offset = 1; // Its applications must not reach this node while their own is stopped.
+      // Local applications must not reach this node while the installed daemon is stopped.
+      offset = 1;
     }
     Settings own = settings.withRpcAddr(agent, "--dev");
     // The example services have no listeners, so disable reachability checks.
@@ -94,8 +95,8 @@ final class DevSettings {
   }
 
   /**
-   * Fails if a real node keeps its data in the directory, even if that node is stopped. In its
-   * parent, the directory would appear as a product.
+   * Fails if a real node keeps its data in the directory, even if that node is stopped. The parent
+   * directory is checked too, because a real node takes each of its subdirectories for a product.
    */
   static void requireOwnDirectory(Settings settings) {
     Path own = settings.value(SettingsTable.CONF_DIR).toAbsolutePath().normalize();
