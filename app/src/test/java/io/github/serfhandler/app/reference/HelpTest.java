@@ -43,6 +43,18 @@ class HelpTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("commandsWithUsage")
+  void showsTheUsageAfterAShortDescription(String name) throws IOException {
+    assertThat(Files.readAllLines(HelpText.file(name)).indexOf("Usage:"))
+        .as("lines before the usage; move the rest to \"Details:\" after the examples")
+        .isBetween(2, 8);
+  }
+
+  static List<String> commandsWithUsage() {
+    return List.copyOf(new Commands().names());
+  }
+
   private static String run(String... args) {
     Run run = Run.of(args);
     assertThat(run.status()).isZero();

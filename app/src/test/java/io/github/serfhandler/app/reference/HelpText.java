@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Generates the files that {@code --help} prints. The description and examples of a command are
- * maintained by hand in its file, and the rest is generated. Stateless.
+ * Generates the files that {@code --help} prints. The description, examples and details of a
+ * command are maintained by hand in its file, and the rest is generated. Stateless.
  */
 final class HelpText {
   private static final Path FOLDER = Path.of("src/main/resources/io/github/serfhandler/app/help");
@@ -79,7 +79,7 @@ final class HelpText {
     return part(command, "", "\n\nUsage:\n");
   }
 
-  /** Returns the examples in the file, indented. */
+  /** Returns the examples in the file, indented, and the section "Details" if one follows. */
   private static String examples(Command command) {
     return part(command, "\nExamples:\n", "\n\nOptions:\n");
   }
