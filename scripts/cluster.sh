@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Sourced by check-cluster and check-changes: installs and observes a cluster on private machines. POSIX sh.
+# Sourced by check-cluster and similar scripts: installs and observes a cluster on private machines. POSIX sh.
 
 # shellcheck source=scripts/private-systemd.sh
 . scripts/private-systemd.sh
@@ -109,6 +109,10 @@ has_no_warning() {
 import json, sys
 sys.exit("\n".join(str(check) for check in json.load(sys.stdin) if check["result"] in ("warn", "fail")) or 0)'
 }
+
+# Whether doctor's result for "serf version" matches.
+serf_version_is() { on "$1" serf-handler doctor | grep 'serf version' | grep -- "$2"; }
+includes_serf() { on "$1" test -e /usr/share/serf-handler/bin/serf; }
 
 both_are_healthy() { [ "$(on lb1 serf-handler services | grep -cw healthy)" = 2 ]; }
 

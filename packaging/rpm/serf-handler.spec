@@ -2,9 +2,8 @@ Name: serf-handler
 Version: %{version}
 Release: 1
 Summary: Service discovery and configuration files from a Serf cluster
-License: Apache-2.0 AND MIT AND BSD-3-Clause
+License: Apache-2.0 AND MIT AND BSD-2-Clause AND BSD-3-Clause AND MPL-2.0
 URL: https://github.com/serfhandler/serf-handler
-BuildArch: noarch
 AutoReqProv: no
 # Not every Java provides java-headless with its epoch, or at all.
 Requires: (java-headless >= 1:17 or java-17-headless or java-21-headless or java-25-headless or java-17 or java-21 or java-25)
@@ -43,6 +42,7 @@ id serf-handler >/dev/null 2>&1 ||
 # The old version has opened all its jars and runs on until here.
 [ -d /var/lib/serf-handler ] || install -d -o serf-handler -g serf-handler /var/lib/serf-handler
 /usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
+/usr/libexec/serf-handler/scripts/keep-serf || :
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
   # Updates the Serf agent of init or join for its next start, without restarting it.
@@ -64,6 +64,11 @@ if [ "$1" = 0 ]; then
   units=$(grep -ls '^Exec.*serf-handler ' /etc/systemd/system/*.service /etc/systemd/system/*.d/*.conf | paste -sd ' ')
   [ -z "$units" ] || echo "serf-handler: remove its commands from these units, which fail without it at their next start: $units" >&2
   rm -rf /var/cache/serf-handler/*
+  # See keep-serf. The Serf agent outlasts the package.
+  if [ ! -e /etc/serf/serf-handler.json ] && ! pidof /usr/libexec/serf-handler-node/serf >/dev/null 2>&1; then
+    [ "$(readlink /usr/bin/serf)" != /usr/libexec/serf-handler-node/serf ] || rm /usr/bin/serf
+    rm -rf /usr/libexec/serf-handler-node
+  fi
 fi
 
 %postun

@@ -23,7 +23,9 @@
   ansible.builtin.import_tasks: existing-serf.yml
   when: serf_encrypt_key | length > 0
 
+# Other machines use the Serf that the package of serf-handler includes.
 - name: Install or update Serf
+  when: serf_encrypt_key | length > 0 or serf_handler_package.endswith('_all.deb')
   ansible.builtin.apt:
     name: serf
     state: latest

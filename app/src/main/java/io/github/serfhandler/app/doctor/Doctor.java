@@ -8,6 +8,7 @@ import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.config.ConfigStore;
 import java.nio.file.Path;
@@ -103,6 +104,9 @@ public final class Doctor {
     run(InboundPortCheck.SUBJECT, () -> InboundPortCheck.run(settings, report, found));
     run("api socket", () -> SocketChecks.run(settings, found));
     run("dns", () -> MachineChecks.dns(settings, found));
+    run(
+        SerfVersionCheck.SUBJECT,
+        () -> SerfVersionCheck.run(Machine.local(), SerfStartCheck::output, found));
     run("boot", () -> MachineChecks.boot(Path.of("/"), found));
     run("clock", () -> MachineChecks.clock(clock.instant(), confDir, found));
     return found.list();

@@ -38,11 +38,10 @@ import java.util.stream.Stream;
  */
 public final class SerfStartCheck {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  private static final String UNIT_FILE = "/etc/systemd/system/serf.service";
   private static final int LOG_LINES = 100;
   private static final int LOG_BYTES = 64 * 1024;
-  private static final List<String> SHOW =
-      List.of("systemctl", "show", "--property=LoadState,ActiveState,ExecStart", "serf.service");
+  static final List<String> SHOW =
+      List.of("systemctl", "show", "--property=LoadState,ActiveState,ExecStart,MainPID", "serf.service");
   private static final List<String> JOURNAL =
       List.of(
           "journalctl",
@@ -53,7 +52,7 @@ public final class SerfStartCheck {
           "_SYSTEMD_UNIT=serf.service");
 
   /** Matches the program in the output of systemctl, and in the unit that init and join write. */
-  private static final Pattern PROGRAM =
+  static final Pattern PROGRAM =
       Pattern.compile("ExecStart=(?:\\{ path=|\")(/.+?)(?: ;|\")");
 
   /** Matches a socket that listens on the gossip port, in the tables of {@code /proc/net}. */
@@ -154,7 +153,7 @@ public final class SerfStartCheck {
 
   private Optional<Problem> program(List<String> unit) {
     // Without D-Bus, only root can query systemd.
-    Matcher program = PROGRAM.matcher(unit.isEmpty() ? read(UNIT_FILE) : String.join("\n", unit));
+    Matcher program = PROGRAM.matcher(unit.isEmpty() ? read(NodeFiles.SERF_UNIT_FILE) : String.join("\n", unit));
     return program.find() && Files.notExists(machine.path(program.group(1)))
         ? Optional.of(
             SerfLog.problem(
@@ -207,7 +206,7 @@ public final class SerfStartCheck {
     }
   }
 
-  private static List<String> output(List<String> argv) {
+  static List<String> output(List<String> argv) {
     OutputTail output = new OutputTail(LOG_BYTES);
     try {
       return new ProgramRunner()

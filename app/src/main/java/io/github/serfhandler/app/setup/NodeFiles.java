@@ -10,6 +10,9 @@ import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The files that {@code init} and {@code join} write, and {@code leave} deletes. Stateless. */
 public final class NodeFiles {
@@ -31,7 +34,7 @@ public final class NodeFiles {
       "/etc/systemd/system/serf-handler.service.d/cluster-docker.conf";
   static final String SERF_DIRECTORY = "/etc/serf";
   static final String SERF_CONFIG = SERF_DIRECTORY + "/serf-handler.json";
-  static final String SERF_UNIT_FILE = "/etc/systemd/system/serf.service";
+  public static final String SERF_UNIT_FILE = "/etc/systemd/system/serf.service";
 
   /** The first line of the files that can have comments. The package's postrm looks for it too. */
   static final String MARK = "# Written by serf-handler init or join, which overwrite any changes.";
@@ -49,6 +52,9 @@ public final class NodeFiles {
           SERF_CONFIG,
           RPC_KEY,
           KEYRING);
+
+  private static final Pattern SERF_START =
+      Pattern.compile("(?m)^ExecStart=\"(.+)\" agent -config-dir=" + SERF_DIRECTORY + "/$");
 
   private NodeFiles() {}
 
@@ -117,6 +123,19 @@ public final class NodeFiles {
         WantedBy=multi-user.target
         """
             .formatted(MARK, program, SERF_DIRECTORY));
+  }
+
+  /** Returns the program in a unit of {@link #serfUnit}; empty if the user wrote the command. */
+  public static Optional<String> serfProgram(String unit) {
+    Matcher start = SERF_START.matcher(unit);
+    return unit.startsWith(MARK) && start.find() ? Optional.of(start.group(1)) : Optional.empty();
+  }
+
+  /** Returns the unit with another program, unless the user wrote its command. */
+  static String withSerfProgram(String unit, Path program) {
+    return serfProgram(unit)
+        .map(old -> unit.replace("ExecStart=\"" + old + '"', "ExecStart=\"" + program + '"'))
+        .orElse(unit);
   }
 
   /** Adds the lines that the unit of an earlier release lacks, and keeps all others. */

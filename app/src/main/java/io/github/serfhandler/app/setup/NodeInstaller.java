@@ -140,21 +140,21 @@ public final class NodeInstaller {
 
   /** Makes the checks that need no address, so that they can precede any request to a member. */
   public void requireUsable() throws IOException {
-    Path unused = serfProgram();
+    Path unused = IncludedSerf.find(machine).orElseGet(NodeInstaller::installedSerf);
     Preflight.requireNoOverrides(settings());
     if (!isMember) {
       Preflight.requireNoSerfConfiguration(machine);
     }
   }
 
-  private Path serfProgram() {
+  private static Path installedSerf() {
     // Root's PATH may lack these directories, for example in cloud-init or under sudo.
     String path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:" + System.getenv("PATH");
     return Executables.find("serf", Map.of("PATH", path))
         .orElseThrow(
             () ->
                 new FailedException(
-                    "the program serf is not installed; see \"Other systems\" on the page \"Install\" of the manual, or on Debian run: apt install serf"));
+                    "the program serf is not installed, and this build of serf-handler does not include it; see \"The included Serf\" on the page \"Install\" of the manual, or on Debian run: apt install serf"));
   }
 
   /**
@@ -194,7 +194,10 @@ public final class NodeInstaller {
     boolean isDaemonChanged = transaction.write(NodeFiles.rpcKey(rpcKey));
     isSerfChanged |= transaction.write(NodeFiles.serfConfig(setup, rpcKey));
     if (!machine.isContainer()) {
-      isSerfChanged |= transaction.write(NodeFiles.serfUnit(serfProgram()));
+      Path serf =
+          IncludedSerf.prepare(machine, transaction.isDryRun())
+              .orElseGet(NodeInstaller::installedSerf);
+      isSerfChanged |= transaction.write(NodeFiles.serfUnit(serf));
     }
     isDaemonChanged |= transaction.write(NodeFiles.dropIn(setup));
     if (docker.isPresent()) {

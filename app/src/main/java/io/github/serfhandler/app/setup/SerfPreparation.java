@@ -11,6 +11,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Updates the files of a Serf agent that {@code init} or {@code join} has set up, for the agent's
- * next start: the machine's current address, and the unit of this release. Since the daemon starts
+ * next start: the machine's current address, and the unit and the Serf of this release. Since the daemon starts
  * next, its access to Docker is updated too. Stateless.
  *
  * <p>All other content of the files is kept. If the operator has set an address in Serf's
@@ -73,20 +74,37 @@ public final class SerfPreparation {
     files.add(NodeFiles.setup(setup.with(resolved.or(() -> choice).orElse(unmanaged))));
     dockerAccess(machine, settings).ifPresent(files::add);
     for (SystemFile file : files) {
-      // Compare first, because init and join hold the lock while they start Serf.
-      if (!machine.read(file.path()).equals(Optional.of(file.content()))) {
-        boolean unused =
-            Transaction.run(
-                machine,
-                "prepare-serf",
-                /* isDryRun= */ false,
-                output,
-                transaction -> transaction.write(file));
-      }
+      write(machine, file, output);
     }
+    useIncludedSerf(machine, output);
     return choice
         .filter(any -> resolved.isEmpty())
         .map(one -> NodeAddress.problem(one, interfaces));
+  }
+
+  /** Comes last, so that the agent gets its address even if the program cannot be copied. */
+  private static void useIncludedSerf(Machine machine, Consumer<String> output)
+      throws IOException, InterruptedException {
+    Optional<Path> program = IncludedSerf.prepare(machine, /* isDryRun= */ false);
+    Optional<String> unit = machine.read(NodeFiles.SERF_UNIT_FILE);
+    if (program.isPresent() && unit.isPresent()) {
+      String content = NodeFiles.withSerfProgram(unit.get(), program.get());
+      write(machine, SystemFile.of(NodeFiles.SERF_UNIT_FILE, content), output);
+    }
+  }
+
+  private static void write(Machine machine, SystemFile file, Consumer<String> output)
+      throws IOException, InterruptedException {
+    // Compare first, because init and join hold the lock while they start Serf.
+    if (!machine.read(file.path()).equals(Optional.of(file.content()))) {
+      boolean unused =
+          Transaction.run(
+              machine,
+              "prepare-serf",
+              /* isDryRun= */ false,
+              output,
+              transaction -> transaction.write(file));
+    }
   }
 
   private static JsonObject parse(String file, String config) {

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.system.ConfDir;
@@ -114,9 +115,10 @@ final class Host {
 
   /** Adds a service; its log is {@code NAME.log}. */
   Unit unit(String log, String stopSignal, Optional<Duration> restartPause, String... command) {
-    List<String> whole =
-        new ArrayList<>(
-            List.of("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8"));
+    // The caller's PATH selects the version of Serf.
+    Path serf = Executables.find("serf", System.getenv()).orElseThrow();
+    String path = "PATH=" + serf.getParent() + ":/usr/sbin:/usr/bin:/sbin:/bin";
+    List<String> whole = new ArrayList<>(List.of("env", "-i", path, "LC_ALL=C.UTF-8"));
     whole.addAll(List.of(command));
     Unit unit =
         new Unit(enclosure.inside(whole), folder.resolve(log + ".log"), stopSignal, restartPause);

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.setup;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -27,18 +28,22 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads and writes the files of {@code init} and {@code join} in {@code compat/setup}. */
 @ParameterizedClass
 @ValueSource(strings = {"fifth", "sixth"})
 class FrozenNodeFilesTest {
+  private static final String KEEP_SERF = IncludedSerf.HOME + "/scripts/keep-serf";
+
   private final Path frozen;
   private final boolean isFifth;
   private final long clusterId;
 
   @TempDir Path root;
   private boolean hasDockerGroup = true;
+  private boolean isDiskFull;
 
   FrozenNodeFilesTest(String release) {
     frozen = Path.of("..", "compat", "setup", release);
@@ -54,10 +59,11 @@ class FrozenNodeFilesTest {
             /* isRoot= */ true,
             argv -> {
               assertThat(String.join(" ", argv))
-                  .isIn("systemctl daemon-reload", "getent group 990");
-              return Machine.local()
-                  .programs()
-                  .run(List.of(String.valueOf(hasDockerGroup || !argv.contains("getent"))));
+                  .isIn("systemctl daemon-reload", "getent group 990", KEEP_SERF);
+              boolean fails =
+                  (argv.contains("getent") && !hasDockerGroup)
+                      || (argv.contains(KEEP_SERF) && isDiskFull);
+              return Machine.local().programs().run(List.of(String.valueOf(!fails)));
             });
     for (String line : Files.readAllLines(frozen.resolve(command + "/files.txt"))) {
       String[] fields = line.split(" ", 3);
@@ -114,6 +120,33 @@ class FrozenNodeFilesTest {
                 /* isEphemeral= */ false,
                 Optional.empty()));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
+  }
+
+  @Test
+  void movesToTheIncludedSerfWithTheUnitOfANewSetup() throws Exception {
+    Machine machine = IncludedSerfs.addTo(machineAfter("init"));
+    assertThat(prepare(machine, "eth0=192.0.2.1")).isEmpty();
+    assertUnchanged(machine, NodeFiles.serfUnit(Path.of("/usr/libexec/serf-handler-node/serf")));
+  }
+
+  @Test
+  void keepsTheSerfProgramAndFollowsTheAddressIfTheCopyFails() throws Exception {
+    Machine machine = IncludedSerfs.addTo(machineAfter("init"));
+    isDiskFull = true;
+    assertThatThrownBy(() -> prepare(machine, "eth0=192.0.2.9"))
+        .hasMessageContaining("cannot copy the included Serf");
+    assertUnchanged(machine, NodeFiles.serfUnit(Path.of("/usr/bin/serf")));
+    assertThat(machine.read(NodeFiles.SERF_CONFIG).orElseThrow()).contains("192.0.2.9:7946");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {NodeFiles.MARK, "-config-dir"})
+  void keepsTheProgramOfAUnitThatTheUserHasWritten(String replaced) throws Exception {
+    Machine machine = IncludedSerfs.addTo(machineAfter("init"));
+    Path unit = machine.path(NodeFiles.SERF_UNIT_FILE);
+    Files.writeString(unit, Files.readString(unit).replace(replaced, "-config-file"));
+    assertThat(prepare(machine, "eth0=192.0.2.1")).isEmpty();
+    assertThat(unit).content().contains("ExecStart=\"/usr/bin/serf\" agent");
   }
 
   @Test
