@@ -86,8 +86,7 @@ class ChangeConfigIT {
                 Waiting.PATIENT));
     assertThat(set.status()).as(set.toString()).isZero();
     assertThat(set.out())
-        .startsWith(
-            "port: 5432 -> 5433\npool: new\npublished p/set version 2 (sent as a Serf query: ")
+        .startsWith("port: 5432 -> 5433\npool: new\npublished p/set version 2 (")
         .containsPattern("a +applied +-\nb +applied");
     assertThat(shown("set"))
         .contains("\"account\": 70000000023456781", "\"port\": 5433", "\"release\": 1.10")
@@ -125,7 +124,7 @@ class ChangeConfigIT {
             sed -i '2,$ {s/"high"/5433/; s/5432/"high"/}' "$2"
             """);
     assertThat(edit.status()).as(edit.toString()).isZero();
-    assertThat(edit.out()).contains("published p/edited version 2 (sent as a Serf event: ");
+    assertThat(edit.out()).contains("published p/edited version 2 (");
     assertThat(temp.resolve("seen"))
         .content()
         .startsWith("// serf-handler: p/edited version 1. Save and close this file to publish it")

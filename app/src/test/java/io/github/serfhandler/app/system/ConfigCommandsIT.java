@@ -92,7 +92,7 @@ class ConfigCommandsIT {
   @Test
   void publishesWithAQueryAndListsTheNodesThatAppliedTheValue() throws IOException {
     assertThat(done(a, "publish p confirmed --wait", content("{\"port\": 5432}")))
-        .startsWith("published p/confirmed version 1 (sent as a Serf query: ")
+        .startsWith("published p/confirmed version 1 (")
         .containsPattern("a +applied +-\nb +applied +-\nc +applied +-\n");
   }
 
@@ -100,7 +100,7 @@ class ConfigCommandsIT {
   void publishesWithAnEventAndReportsThatAllNodesAreInSync() throws IOException {
     done(a, "publish p event --wait", content("{\"port\": 5432}"));
     assertThat(done(b, "publish p event", content("{\"port\": 5433}"), "-m", "another port"))
-        .startsWith("published p/event version 2 (sent as a Serf event: ");
+        .startsWith("published p/event version 2 (");
     Waiting.until(
         "version 2 everywhere",
         () ->
@@ -125,7 +125,7 @@ class ConfigCommandsIT {
   void rollsBackToThePreviousValue() throws IOException {
     publishTwoVersions("reverted");
     assertThat(done(a, "rollback p reverted --wait"))
-        .startsWith("published p/reverted version 3 (sent as a Serf query: ");
+        .startsWith("published p/reverted version 3 (");
     assertThat(done(b, "get p reverted"))
         .isEqualTo("{\n    \"_version\": 3,\n    \"port\": 5432\n}\n");
   }
@@ -133,8 +133,7 @@ class ConfigCommandsIT {
   @Test
   void deletesAKeyAndRollsBackTheDeletion() throws IOException {
     publishTwoVersions("gone");
-    assertThat(done(a, "delete p gone --wait"))
-        .startsWith("deleted p/gone version 3 (sent as a Serf query: ");
+    assertThat(done(a, "delete p gone --wait")).startsWith("deleted p/gone version 3 (");
     for (SerfNode node : nodes) {
       assertThat(cluster.files(node)).isEmpty();
     }

@@ -160,9 +160,9 @@ final class InstantPublication {
   }
 
   /** Describes how the update was sent. An announced value has no size limit of its own. */
-  private static String describeTransport(String way, int size, int room) {
+  private static String describeTransport(int size, int room) {
     return room > 0
-        ? "sent as a Serf %s: %d bytes, limit %d".formatted(way, size, room)
+        ? size + " bytes sent"
         : "%d bytes, too large for gossip: nodes fetch it from the peer port".formatted(size);
   }
 
@@ -192,7 +192,7 @@ final class InstantPublication {
                   + ": the nodes already have this content"
               : "%s %s version %d (%s)"
                   .formatted(
-                      state, name, update.version().number(), describeTransport(way, size, room)));
+                      state, name, update.version().number(), describeTransport(size, room)));
       results.print(/* isSent= */ !isUnchanged);
     }
     results.check();

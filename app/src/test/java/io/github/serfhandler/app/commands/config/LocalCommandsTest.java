@@ -302,8 +302,7 @@ class LocalCommandsTest {
   @Tag("slow")
   void rollbackPublishesANewVersion() {
     Run run = run("rollback", "shop", "db", cluster.option());
-    assertThat(run.assertDone().out())
-        .startsWith("published shop/db version 14 (sent as a Serf event: ");
+    assertThat(run.assertDone().out()).startsWith("published shop/db version 14 (");
     assertThat(FakeProductNodes.message(cluster.event()).update())
         .isEqualTo(Update.of(new Key("shop", "db"), 14, json("{'port': 5432, 'user': 'me'}")));
   }

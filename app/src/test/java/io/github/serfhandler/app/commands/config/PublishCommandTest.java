@@ -90,9 +90,7 @@ class PublishCommandTest {
     assertThat(cluster.event().field("Name")).isEqualTo("config_updated");
     assertThat(cluster.event().field("Coalesce")).isEqualTo(false);
     assertThat(run.out())
-        .isEqualTo(
-            "published shop/db version 13 (sent as a Serf event: %d bytes, limit 462)\n"
-                .formatted(58 + AUTHOR_BYTES));
+        .isEqualTo("published shop/db version 13 (%d bytes sent)\n".formatted(58 + AUTHOR_BYTES));
   }
 
   /** Serf does not keep the message, so the update would be lost. */
@@ -472,7 +470,7 @@ class PublishCommandTest {
     assertThat(run.out())
         .isEqualTo(
             """
-            published shop/db version 13 (sent as a Serf query: %d bytes, limit 881)
+            published shop/db version 13 (%d bytes sent)
             NODE     RESULT     REASON
             node10   applied    -
             node1    silent     serf-handler does not respond on that node
@@ -920,7 +918,7 @@ class PublishCommandTest {
     Run run = Run.of("config", "publish", "shpo", "db", file.toString(), cluster.option(), conf());
     assertThat(run.status()).isZero();
     assertThat(run.err()).contains("warning: no alive node has the product shpo");
-    assertThat(run.out()).startsWith("published shpo/db version 1 (sent as a Serf event");
+    assertThat(run.out()).startsWith("published shpo/db version 1 (");
   }
 
   @Test
@@ -930,7 +928,7 @@ class PublishCommandTest {
     assertThat(cluster.event().field("Name")).isEqualTo("config_deleted");
     assertThat(FakeProductNodes.message(cluster.event()).deletion())
         .isEqualTo(Update.ofDeletion(new Key("shop", "db"), 13));
-    assertThat(run.out()).startsWith("deleted shop/db version 13 (sent as a Serf event: ");
+    assertThat(run.out()).startsWith("deleted shop/db version 13 (");
   }
 
   @Test
@@ -949,7 +947,8 @@ class PublishCommandTest {
     }
     Run run = Run.of("config", "delete", "shop", "db", cluster.option(), conf(), "--wait");
     assertThat(run.assertDone().out())
-        .startsWith("deleted shop/db version 13 (sent as a Serf query: ");
+        .startsWith("deleted shop/db version 13 (")
+        .containsPattern("node1 +applied");
   }
 
   @Test

@@ -90,8 +90,7 @@ class SetCommandTest {
   void changesWhatSomebodyElseHasJustPublished() throws InterruptedException {
     Run run = setDuring(update(13, "{\"port\": 5432, \"user\": \"you\"}"));
     assertThat(run.status()).as(run.toString()).isZero();
-    assertThat(run.out())
-        .startsWith("port: 5432 -> 5433\npublished shop/db version 14 (sent as a Serf event");
+    assertThat(run.out()).startsWith("port: 5432 -> 5433\npublished shop/db version 14 (");
     assertThat(FakeProductNodes.message(cluster.event()).update())
         .isEqualTo(update(14, "{\"port\": 5433, \"user\": \"you\"}"));
   }
