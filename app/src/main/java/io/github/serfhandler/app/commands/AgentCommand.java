@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -124,7 +125,7 @@ final class AgentCommand {
       stop.reloadOnHangup();
     } else {
       CompletableFuture<Void> unused = cluster.first().onExit().thenRun(stop::request);
-      startHandlers(cluster);
+      startHandlers(cluster, DevSettings.otherApiPort(invocation.settings(), settings));
       Welcome.saveEnvironment(settings);
     }
     int status =
@@ -172,12 +173,12 @@ final class AgentCommand {
    * Starts serf-handler on the other development nodes, with the settings variables removed from
    * its environment.
    */
-  private static void startHandlers(DevCluster cluster) throws IOException {
+  private static void startHandlers(DevCluster cluster, OptionalInt apiPort) throws IOException {
     String launcher = System.getProperty("serf-handler.command");
     if (launcher != null) {
       Map<String, String> environment = new HashMap<>(System.getenv());
       SettingsTable.ALL.forEach(setting -> environment.remove(setting.variable()));
-      cluster.startHandlers(launcher, environment);
+      cluster.startHandlers(launcher, environment, apiPort);
     }
   }
 

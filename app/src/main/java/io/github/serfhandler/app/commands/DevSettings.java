@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /** Derives the settings of a development node from those that the user has given. Stateless. */
@@ -63,6 +64,18 @@ final class DevSettings {
     }
     own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
+  }
+
+  /**
+   * Returns the port at which the other nodes serve the HTTP API, so that applications can register
+   * there. They serve no API if the user has moved or restricted that of the first node.
+   */
+  static OptionalInt otherApiPort(Settings given, Settings derived) {
+    return given.get(SettingsTable.API_LISTEN).isEmpty()
+            && given.get(SettingsTable.API_TOKEN).isEmpty()
+            && derived.value(SettingsTable.API_KV)
+        ? OptionalInt.of(derived.value(SettingsTable.API_LISTEN).getPort())
+        : OptionalInt.empty();
   }
 
   private static boolean hasInstalledNode() {

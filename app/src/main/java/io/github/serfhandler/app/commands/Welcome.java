@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,10 +44,7 @@ final class Welcome {
     String before = "Files: ";
     if (settings.value(SettingsTable.FILES_RENDER).isEmpty()
         && settings.value(SettingsTable.FILES_DEFAULTS)) {
-      lines.add(
-          before
-              + SafeText.escape(absolute(settings.value(SettingsTable.CONF_DIR)))
-              + "/{services.json,services.yml,fakedhosts.txt}");
+      lines.add(before + SafeText.escape(absolute(settings.value(SettingsTable.CONF_DIR))) + "/");
     } else {
       for (FileSpec file : FileSetting.specs(settings)) {
         lines.add(before + SafeText.escape(absolute(file.path())));
@@ -57,7 +55,14 @@ final class Welcome {
       lines.add(
           "Private Serf agents, each with its own serf-handler (all stop when this command exits):");
       for (ChildAgent node : cluster.nodes()) {
-        lines.add("  " + node.name() + "  RPC " + node.address() + "  log " + node.log());
+        Optional<String> api =
+            node.name().equals(DevCluster.FIRST) && !once
+                ? Optional.of(settings.text(SettingsTable.API_LISTEN))
+                : cluster.api(node);
+        lines.add(
+            "  %s  RPC %s%s  log %s"
+                .formatted(
+                    node.name(), node.address(), api.map("  API "::concat).orElse(""), node.log()));
       }
       if (!once) {
         lines.add("Dashboard: " + DashboardCommand.url(settings));

@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,7 @@ public final class DevCluster implements AutoCloseable {
   private final String encryptKey;
   private final List<ChildAgent> agents = new ArrayList<>();
   private final List<Process> handlers = new ArrayList<>();
+  private final Map<String, String> apis = new HashMap<>();
   private @Nullable InetSocketAddress firstGossip;
 
   private DevCluster(
@@ -128,17 +131,20 @@ public final class DevCluster implements AutoCloseable {
    *
    * @param launcher the program, resolved against the current directory
    * @param environment the only variables that it receives
+   * @param apiPort the port of the HTTP API at the address of each node; empty for no API
    */
-  public void startHandlers(String launcher, Map<String, String> environment) throws IOException {
-    for (ChildAgent node : agents.subList(1, agents.size())) {
-      Path files = directory.resolve(node.name());
-      List<String> command =
-          List.of(
-              launcher,
-              "agent",
-              "--config=/dev/null",
-              "--rpc-addr=" + node.address(),
-              "--conf-dir=" + files);
+  public void startHandlers(String launcher, Map<String, String> environment, OptionalInt apiPort)
+      throws IOException {
+    for (int number = 2; number <= agents.size(); number++) {
+      ChildAgent node = agents.get(number - 1);
+      List<String> command = new ArrayList<>(List.of(launcher, "agent", "--config=/dev/null"));
+      command.add("--rpc-addr=" + node.address());
+      command.add("--conf-dir=" + directory.resolve(node.name()));
+      if (apiPort.isPresent()) {
+        String api = ChildAgent.address(freeAddress(host(number), apiPort.getAsInt()));
+        command.addAll(List.of("--api-listen=" + api, "--api-kv=on"));
+        apis.put(node.name(), api);
+      }
       Path log = directory.resolve(node.name() + "-handler.log");
       handlers.add(ChildAgent.start(command, directory, log, environment));
     }
@@ -147,6 +153,11 @@ public final class DevCluster implements AutoCloseable {
   /** Returns the Serf agents in start order. */
   public List<ChildAgent> nodes() {
     return List.copyOf(agents);
+  }
+
+  /** Returns the address of the HTTP API that {@link #startHandlers} has given to a node. */
+  public Optional<String> api(ChildAgent node) {
+    return Optional.ofNullable(apis.get(node.name()));
   }
 
   /** Returns whether the nodes announce example services. */
@@ -186,9 +197,8 @@ public final class DevCluster implements AutoCloseable {
    */
   private int startAgent(int number, @Nullable InetSocketAddress wanted, int port)
       throws IOException, InterruptedException {
-    InetSocketAddress rpc = wanted != null ? wanted : freeAddress(loopback(1), port);
-    InetSocketAddress gossip =
-        freeAddress(loopback(number == 1 ? 1 : 10 + number), FIRST_GOSSIP_PORT);
+    InetSocketAddress rpc = wanted != null ? wanted : freeAddress(host(1), port);
+    InetSocketAddress gossip = freeAddress(host(number), FIRST_GOSSIP_PORT);
     String name = "dev" + number;
     Map<String, String> tags =
         hasExamples() ? tags(number) : Map.of("products", String.join(":", products));
@@ -252,13 +262,14 @@ public final class DevCluster implements AutoCloseable {
     return resolved;
   }
 
-  private static InetAddress loopback(int number) throws IOException {
-    return InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) number});
+  /** Returns the address of the node with this number. */
+  private static InetAddress host(int number) throws IOException {
+    return InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) (number == 1 ? 1 : 10 + number)});
   }
 
   /** Returns the first port of 127.0.0.1 at or above this one that is free for TCP and UDP. */
   public static InetSocketAddress freeAddress(int port) throws IOException {
-    return freeAddress(loopback(1), port);
+    return freeAddress(host(1), port);
   }
 
   /** Returns the first address at or above a port that is free for TCP and UDP. */

@@ -202,6 +202,17 @@ class DevIT {
     assertThat(program.terminate()).isZero();
   }
 
+  /** Otherwise the other nodes would offer what the options of the first one restrict. */
+  @ParameterizedTest
+  @ValueSource(strings = {"--api-token=0123456789abcdef0123456789abcdef", "--api-kv=off"})
+  void theOtherNodesServeNoApiIfThatOfTheFirstIsRestricted(String option) throws IOException {
+    Programs.writeLauncher(temp);
+    PackagedProgram program =
+        programs.shell(temp, "exec ./serf-handler agent --dev --empty --nodes=2 " + option);
+    assertThat(program.awaitErr("Stop with").err()).containsPattern("dev2  RPC \\S+  log ");
+    assertThat(program.terminate()).isZero();
+  }
+
   @Test
   void listensBeyondLoopbackOnlyIfAnOptionSaysSo() throws IOException {
     Path file = Files.writeString(temp.resolve("settings.yml"), "api.listen: 0.0.0.0:8500\n");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the temporary files of {@code agent --dev}. */
 @Timeout(600)
 class DevLeftoversIT {
-  private static final Pattern SECOND_NODE = Pattern.compile("dev2  RPC (\\S+)  log (\\S+)");
+  private static final Pattern SECOND_NODE = Pattern.compile("dev2  RPC (\\S+) .* log (\\S+)");
 
   @RegisterExtension final Programs programs = new Programs();
 
