@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.testkit.FreePort;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -13,11 +14,13 @@ import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,56 +28,63 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs each {@code sh} block of the documents as a reader would, in a folder where {@code
- * ./serf-handler} is the packaged program, and checks the output of each {@code console} block. To
- * test another document, add it to the values of the test.
+ * Follows a document as a reader would, in a folder where {@code ./serf-handler} is the packaged
+ * program. An {@code sh} block starts the development cluster, a {@code text} block is its
+ * greeting, and the {@code console} blocks are the commands and output of a second terminal. A line
+ * of three dots stands for omitted output.
  *
- * <p>A listener at Serf's port 7373 represents the agent of the machine, which the documents must
- * not use. The ports of the private agents are those that --dev printed, because another test may
- * use the documented ones.
+ * <p>The documented ports are replaced, because another test may use them. A listener at Serf's
+ * port 7373 represents the agent of the machine, which the documents must not use.
  */
-@Timeout(600)
+@Timeout(900)
 class DocsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   /** Prefixes of lines that are not run, with the reason. */
   private static final Map<String, String> NOT_RUN =
+      Map.of("./test", "these tests are a part of it", "sudo apt ", "changes the machine");
+
+  /** Commands that change nothing, and show their documented output once the nodes agree. */
+  private static final Pattern READS =
+      Pattern.compile("dig |curl |\\./serf-handler (status|services|why|history)\\b");
+
+  /** Output that depends on the time or the user, and its replacement. */
+  private static final Map<String, String> VARIABLE =
       Map.of(
-          "./test", "these tests are a part of it",
-          "git clone", "would need a network, and this is the clone",
-          "sudo ", "changes the machine",
-          "apt-get ", "changes the machine",
-          "apt ", "changes the machine",
-          "./package", "scripts/check-units does it",
-          "mvn ", "builds what is being tested");
+          "\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}(Z|[+-][\\d:]+)", "TIME",
+          "\\b\\d+ (s|bytes)\\b", "N $1",
+          "\\S+@dev1", "USER@dev1",
+          "=\\S+/serf-handler-dev-\\d+", "=TEMPORARY",
+          // Lines and remarks that appear only while something is in progress.
+          "(?m)^(waiting \\(|batch \\d+ of \\d+ staged on |rolling back on ).*\n", "",
+          " \\(it may be restarting\\)", "",
+          // Only on a machine where serf-handler is installed.
+          " SERF_HANDLER_CONFIG=/dev/null", "",
+          // The width of a column depends on the ports.
+          "(?<=\\S) {3,}", "   ");
 
-  /** Prefixes of commands that run until they are stopped. */
-  private static final String RESIDENT = "./serf-handler agent";
-
-  /** The port of the first private agent, if it is free. */
-  private static final int FIRST_PORT = 17373;
-
-  private static final Pattern RPC = Pattern.compile("  dev[0-9]  RPC (\\S+)");
+  private static final String OMITTED = "...";
 
   @RegisterExtension final Programs programs = new Programs();
 
   @TempDir Path temp;
 
-  private final List<PackagedProgram> residents = new ArrayList<>();
-
-  /** The RPC addresses of the running private agents. */
-  private List<String> addresses = List.of();
+  /** The actual port for each documented one. */
+  private final Map<String, String> ports = new HashMap<>();
 
   @ParameterizedTest
   @ValueSource(strings = {"docs/tutorial.md", "README.md"})
   void runsTheCommandsOfTheDocument(String document) throws IOException {
     Programs.writeLauncher(temp);
+    Path examples = Files.createSymbolicLink(temp.resolve("examples"), ROOT.resolve("examples"));
     try (ServerSocketChannel service = ServerSocketChannel.open()) {
       boolean listens = listen(service);
-      run(document);
+      follow(Files.readString(ROOT.resolve(document)));
       if (listens) {
         assertThat(service.accept()).as("a connection to the agent of the machine").isNull();
       }
+    } finally {
+      Files.delete(examples);
     }
   }
 
@@ -91,102 +101,97 @@ class DocsIT {
     }
   }
 
-  private void run(String document) throws IOException {
-    List<String> blocks = MarkdownBlocks.of(Files.readString(ROOT.resolve(document)), "sh");
-    assertThat(blocks).as("sh blocks of " + document).isNotEmpty();
-    for (String block : blocks) {
-      StringBuilder script = new StringBuilder();
-      for (String line : block.lines().toList()) {
-        // Files that a reader keeps under /etc are in the folder of this test.
-        String command = line.replace(" /etc/", " " + temp + "/etc/");
-        if (isDaemon(command)) {
-          run(script);
-          startResident(command);
-        } else if (NOT_RUN.keySet().stream().noneMatch(command::startsWith)) {
-          script.append(command).append('\n');
-        }
+  private void follow(String markdown) throws IOException {
+    List<String> commands =
+        MarkdownBlocks.of(markdown, "sh").stream()
+            .flatMap(String::lines)
+            .filter(line -> NOT_RUN.keySet().stream().noneMatch(line::startsWith))
+            .toList();
+    assertThat(commands).singleElement().asString().startsWith("./serf-handler agent --dev");
+    PackagedProgram cluster =
+        programs.shell(temp, "unset SERF_HANDLER_CONFIG; exec " + commands.get(0));
+    String greeting = cluster.awaitErr("Stop with").awaitErr("DNS server listening at").err();
+    ports.put("17373", find("dev1  RPC \\S+:(\\d+)", greeting));
+    ports.put("8500", find("Dashboard: \\S+:(\\d+)", greeting));
+    ports.put("8600", find("DNS server listening at \\S+:(\\d+)", greeting));
+    ports.put("8080", String.valueOf(FreePort.find()));
+    MarkdownBlocks.of(markdown, "text").forEach(sample -> assertOutput(greeting, sample));
+
+    Terminal terminal = new Terminal(programs, temp);
+    assertThat(terminal.run(find("(?m)^  (export .*)", greeting)).status()).isZero();
+    // The nodes have started before a reader has opened the second terminal.
+    for (String host : List.of("127.0.0.1", "127.0.0.12", "127.0.0.13")) {
+      String api = host + ":" + ports.get("8500");
+      assertThat(greeting).contains("  API " + api);
+      replay(terminal, "curl -sf -o /dev/null " + api + "/health/ready", "");
+    }
+    for (String transcript : MarkdownBlocks.of(markdown, "console")) {
+      for (String entry : transcript.substring("$ ".length()).split("(?m)^\\$ ", -1)) {
+        String[] commandAndOutput = entry.split("\n", 2);
+        replay(terminal, withActualPorts(commandAndOutput[0]), commandAndOutput[1]);
       }
-      run(script);
     }
-    MarkdownBlocks.of(Files.readString(ROOT.resolve(document)), "console").forEach(this::replay);
-    Collections.reverse(residents);
-    for (PackagedProgram resident : residents) {
-      assertThat(resident.signal("INT").status()).as(resident.toString()).isZero();
-    }
+    assertThat(cluster.signal("INT").status()).as(cluster.toString()).isZero();
   }
 
-  /** Runs the commands of a transcript, and expects its output once the cluster has converged. */
-  private void replay(String transcript) {
-    for (String entry : transcript.substring("$ ".length()).split("(?m)^\\$ ", -1)) {
-      String[] commandAndOutput = entry.split("\n", 2);
-      await(commandAndOutput[0])
+  /** Runs a command that changes something once, and any other until its output is as expected. */
+  private void replay(Terminal terminal, String command, String sample) throws IOException {
+    if (READS.matcher(command).lookingAt()) {
+      await(command)
+          .atMost(Duration.ofMinutes(2))
           .pollInSameThread()
-          .untilAsserted(
-              () -> {
-                PackagedProgram program =
-                    programs.shell(this::terminal, asPrinted(commandAndOutput[0]));
-                assertThat(program.status()).as(program.toString()).isZero();
-                assertThat(program.out()).isEqualTo(commandAndOutput[1]);
-              });
+          .untilAsserted(() -> check(terminal, command, sample));
+    } else {
+      check(terminal, command, sample);
     }
   }
 
-  private static boolean isDaemon(String command) {
-    return command.startsWith(RESIDENT)
-        && !command.contains("--once")
-        && !command.contains("--help");
+  private void check(Terminal terminal, String command, String sample) throws IOException {
+    Terminal.Result result = terminal.run(command.replace("--wait", "--wait " + Waiting.PATIENT));
+    if (command.contains(" history")) {
+      // An overloaded cluster records more events, and simultaneous ones in either order.
+      assertThat(normalise(result.output()).lines())
+          .containsAll(expected(sample).lines().filter(line -> !line.equals(OMITTED)).toList());
+    } else {
+      assertOutput(result.output(), sample);
+    }
+    boolean fails = sample.contains(" is out of rotation") || sample.contains(" was not published");
+    assertThat(result.status()).as("exit status of " + command).isEqualTo(fails ? 1 : 0);
   }
 
-  /** Sets up a further terminal of a reader who has typed the documented {@code export} line. */
-  private void terminal(ProcessBuilder child) {
-    child.directory(temp.toFile());
-    if (!addresses.isEmpty()) {
-      child.environment().put("SERF_RPC_ADDR", addresses.get(0));
-    }
+  private void assertOutput(String output, String sample) {
+    String pattern =
+        expected(sample)
+            .lines()
+            .map(line -> line.equals(OMITTED) ? "(?s:.*\n)?" : Pattern.quote(line) + "\n")
+            .collect(Collectors.joining());
+    assertThat(normalise(output).matches(pattern))
+        .withFailMessage("the document shows:%n%s%nbut the output is:%n%s", sample, output)
+        .isTrue();
   }
 
-  /**
-   * Adapts a documented command to use the addresses that --dev printed, and to give slow machines
-   * more time.
-   */
-  private String asPrinted(String command) {
-    String printed =
-        command
-            .replaceAll("--wait\\b(?!-)", "--wait " + Waiting.PATIENT)
-            .replaceAll("(?m)^cat deployed.txt$", "until $0; do sleep 0.1; done")
-            .replaceAll("(?m)^sleep 5; cat (.*)$", "until grep 'rate.*12' $1; do sleep 0.1; done");
-    for (int i = 0; i < addresses.size(); i++) {
-      printed = printed.replace("127.0.0.1:" + (FIRST_PORT + i), addresses.get(i));
-    }
-    return printed;
+  private String expected(String sample) {
+    return normalise(withActualPorts(sample));
   }
 
-  private void run(StringBuilder script) {
-    if (!script.toString().isBlank()) {
-      PackagedProgram program = programs.shell(this::terminal, asPrinted(script.toString()));
-      assertThat(program.status()).as(program.toString()).isZero();
-      script.setLength(0);
+  private static String normalise(String output) {
+    String text = output;
+    for (Map.Entry<String, String> variable : VARIABLE.entrySet()) {
+      text = text.replaceAll(variable.getKey(), variable.getValue());
     }
+    return text;
   }
 
-  /** Starts the command, and continues when it is running and its files exist. */
-  private void startResident(String command) {
-    if (command.contains("--dev") && !residents.isEmpty()) {
-      // The document says to stop the previous one.
-      PackagedProgram before = residents.remove(residents.size() - 1);
-      assertThat(before.signal("INT").status()).as(before.toString()).isZero();
-    }
-    PackagedProgram program =
-        programs.shell(this::terminal, "exec " + command + " --log-level=debug");
-    residents.add(program);
-    program.awaitErr("Stop with ctrl-c").awaitErr("listening to user events and queries");
-    if (command.contains("--dev")) {
-      addresses = RPC.matcher(program.err()).results().map(match -> match.group(1)).toList();
-      assertThat(addresses).isNotEmpty();
-    }
-    List<String> words = List.of(command.split(" +"));
-    int option = words.indexOf("--conf-dir");
-    new ConfDir(temp.resolve(option < 0 ? "conf" : words.get(option + 1)))
-        .awaitStatus("state", "following");
+  private String withActualPorts(String text) {
+    return Pattern.compile("\\b\\d{4,5}\\b")
+        .matcher(text)
+        .replaceAll(number -> ports.getOrDefault(number.group(), number.group()));
+  }
+
+  /** Returns the first group of the first match. */
+  private static String find(String pattern, String text) {
+    Matcher matcher = Pattern.compile(pattern).matcher(text);
+    assertThat(matcher.find()).as("%s in %s", pattern, text).isTrue();
+    return matcher.group(1);
   }
 }
