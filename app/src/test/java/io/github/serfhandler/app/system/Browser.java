@@ -137,6 +137,11 @@ final class Browser implements AutoCloseable {
         send("POST", session + "/element/" + id + "/value", object("text", JsonValue.of(text)));
   }
 
+  /** Presses a key, given as its WebDriver code, in the element that has the focus. */
+  void press(String key) {
+    type(":focus", key);
+  }
+
   /** Sets the size of the screen and the preferred colour scheme, {@code light} or {@code dark}. */
   void emulate(int width, int height, String scheme) {
     command(

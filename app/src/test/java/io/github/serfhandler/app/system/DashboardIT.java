@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -32,12 +33,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the dashboard in a real browser. */
 @Timeout(600)
@@ -48,7 +51,8 @@ class DashboardIT {
   @RegisterExtension final Programs agents = new Programs();
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
 
-  private static final String SHOW_NETWORK = "document.querySelector('.network button').click()";
+  private static final String TAB = "\uE004";
+  private static final String ENTER = "\uE007";
 
   private static Browser browser;
 
@@ -63,6 +67,12 @@ class DashboardIT {
   @AfterAll
   static void stop() {
     browser.close();
+  }
+
+  /** The tests share the browser, and a narrow screen hides some texts. */
+  @BeforeEach
+  void resetScreen() {
+    browser.emulate(1280, 844, "light");
   }
 
   /** Otherwise the next test would see the failed requests of this page. */
@@ -103,19 +113,39 @@ class DashboardIT {
     return SerfOptions.named(name).withTag("products", "shop").withTag("svc", "shop/web:8080");
   }
 
+  private static void showNetwork() {
+    browser.eval("location.hash = '#nodes'");
+    browser.awaitText("Show round-trip times");
+    browser.eval("document.querySelector('.network button').click()");
+  }
+
+  @Test
+  void showsTheNameLogoAndVersionOfTheProduct() {
+    try (FakeAgent fake = FakeAgent.start()) {
+      open(fake.rpcAddr(), "--config-fleet=shop-eu");
+      browser.awaitText("serf-handler " + Cli.version() + " shop-eu Overview");
+      String icon = browser.eval("document.querySelector('link[rel=icon]').href");
+      assertThat(browser.eval("getComputedStyle(document.querySelector('.brand')).backgroundImage"))
+          .contains(icon);
+      browser.eval("(window.logo = new Image()).src = '" + icon + "'");
+      Waiting.until(
+          "the logo", () -> assertThat(browser.eval("logo.naturalWidth > 0")).isEqualTo("true"));
+      assertThat(browser.log()).noneMatch(line -> line.contains("Content Security Policy"));
+    }
+  }
+
   @Test
   void showsEachNodeAndTracksItsChanges() throws IOException {
     List<SerfNode> nodes = serf.startJoined(List.of(node("web1"), node("web2"), node("web3")));
     open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu", "--uses=shop/cache");
-    browser.awaitText(
-        "shop-eu 1 problem", "shop/cache is required", "web2", "web3", "web:8080", "3 nodes");
+    browser.awaitText("1 problem", "shop/cache is required", "web2", "web3", "web:8080", "3 nodes");
     assertThat(browser.eval("location.pathname")).isEqualTo("/ui/");
 
     try (ServerSocket cache = new ServerSocket(0, 50, InetAddress.getByName(nodes.get(1).host()))) {
       String service = "shop/cache:" + cache.getLocalPort();
       nodes.get(1).setTag("svc", "shop/web:8080," + service);
       browser.awaitText(
-          "shop-eu All is well",
+          "All is well",
           "web1 reaches 1 of 1 shop/cache 1 of 1 in rotation web2",
           "web2: " + service + " entered rotation");
       nodes.get(1).setTag("svc", "shop/web:8080");
@@ -127,13 +157,15 @@ class DashboardIT {
   void tracksAFailedNodeAndItsReturn() {
     List<SerfNode> nodes = serf.startJoined(List.of(node("web1"), node("web2"), node("web3")));
     open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu");
-    browser.awaitText("shop-eu All is well", "3 nodes");
+    browser.awaitText("All is well", "3 nodes");
 
     nodes.get(2).kill();
     browser.awaitText("web3: node failed", "2 of 3 in rotation", "web3 failed");
     Waiting.until(
         "the title",
-        () -> assertThat(browser.eval("document.title")).isEqualTo("▲ 1 problem – shop-eu"));
+        () ->
+            assertThat(browser.eval("document.title"))
+                .isEqualTo("▲ 1 problem – shop-eu – serf-handler"));
     browser.eval("document.querySelector('.summary a').click()");
     browser.awaitText("Address " + nodes.get(2).host());
 
@@ -267,7 +299,7 @@ class DashboardIT {
     browser.eval(compare);
     browser.awaitText("2 of 3 nodes have version 1");
 
-    browser.eval(SHOW_NETWORK);
+    showNetwork();
     browser.awaitText("Round-trip times from web1: nearest web");
     nodes.get(2).kill();
     browser.awaitText("web3: node failed", "serf-handler remove web3");
@@ -365,6 +397,204 @@ class DashboardIT {
             .formatted(selector));
   }
 
+  private static void awaitNamed(String selector, String words) {
+    Waiting.until(selector, () -> assertThat(named(selector)).isEqualTo(words));
+  }
+
+  @Test
+  void navigatesWithTheKeyboardAndKeepsTheWorstProblemOnTop() throws IOException {
+    show(
+        section("nodes", row("lb1", 1, "alive"), web(1, "alive"), web(2, "failed")),
+        section("keys0", "[\"shop\", \"limits\", 1, \"2026-01-01T00:00:00Z\"]"),
+        section(
+            "problems",
+            problem("warning", "node", "node failed", "", "web2"),
+            problem("note", "node", "a note", "", "web1")));
+    browser.awaitText("Overview Services 1 Nodes 3 Configuration 1 Changes");
+    assertThat(named("nav a:has(.warning)")).isEqualTo("Services");
+    assertThat(named("nav a:has(.critical)")).isEqualTo("Nodes");
+    browser.type("input", TAB);
+    for (String view : List.of("Services", "Nodes Network", "Configuration", "Recent")) {
+      browser.press(TAB);
+      browser.press(ENTER);
+      awaitNamed("main section > h2", view);
+      assertThat(named("nav [aria-current=page]")).isEqualTo(named(":focus"));
+      assertThat(browser.eval("document.querySelector('main > :first-child').innerText"))
+          .containsSubsequence("node failed", "serf-handler status", "1 more in the overview");
+    }
+    browser.eval("history.back()");
+    awaitNamed("nav [aria-current]", "Configuration");
+  }
+
+  @Test
+  void returnsToTheViewAfterDetailsAndASearch() throws IOException {
+    String page = show().url();
+    browser.open("about:blank");
+    browser.open(page + "#services");
+    awaitNamed("main section > h2", "Services");
+    browser.type(".instance a", ENTER);
+    browser.awaitText("Address 10.0.0.11");
+    pressEscape();
+    awaitNamed(".details", "");
+    assertThat(browser.eval("location.hash")).isEqualTo("#services");
+    assertThat(named(":focus")).isEqualTo("web1");
+
+    browser.type("input", "lb1");
+    awaitNamed(".tile", "lb1");
+    pressEscape();
+    awaitNamed("main section > h2", "Services");
+  }
+
+  @Test
+  void showsTheAddressesOfInstances() throws IOException {
+    String ipv6 = "2001:db8:85a3:8d3:1319:8a2e:370:7348";
+    show(
+        section(
+            "nodes",
+            row(
+                "lb1",
+                1,
+                "alive",
+                "shop/a:80",
+                "shop/b",
+                "shop/c:10.9.0.1:81",
+                "shop/d:[fd00::1]:82"),
+            row("v6", 2, "alive", "shop/e:83", "shop/f", "shop/g:[fd00::2]", "shop/h:10.9.0.2")
+                .replace("10.0.0.2", ipv6)));
+    for (int width : List.of(400, 1400)) {
+      browser.emulate(width, 844, "light");
+      assertThat(named(".services .address"))
+          .isEqualTo(
+              "10.0.0.1:80 10.0.0.1 10.9.0.1:81 [fd00::1]:82 [%s]:83 %s fd00::2 10.9.0.2",
+              ipv6, ipv6);
+      assertThat(browser.eval("document.documentElement.scrollWidth <= " + width))
+          .isEqualTo("true");
+    }
+    browser.eval("location.hash = '#nodes'");
+    awaitNamed(".single .tile .address", "10.0.0.1 " + ipv6);
+  }
+
+  /**
+   * Returns the first word, the colour and the shape of the icon of each element that a selector
+   * finds. The colour is judged by the hue that the browser draws.
+   */
+  private static String icons(String selector) {
+    return browser.eval(
+        """
+        [...document.querySelectorAll('%s')].map(one => {
+          const mark = one.querySelector('.mark')
+          const [r, g, b] = getComputedStyle(mark).fill.match(/\\d+/g).map(Number)
+          const isGrey = Math.max(r, g, b) - Math.min(r, g, b) < 30
+          const colour = isGrey ? 'grey' : b > g ? 'blue' : g > r ? 'green' : g - b < (r - b) / 4 ? 'red' : 'amber'
+          const shape = { M5: 'octagon', M7: 'triangle', M8: 'circle' }[mark.firstChild.getAttribute('d').slice(0, 2)]
+          return `${one.innerText.trim().split(/\\s/)[0]} ${colour} ${shape}`
+        }).join(', ')\
+        """
+            .formatted(selector));
+  }
+
+  private static String down(String name, int host, String service) {
+    return row(name, host, "alive", service)
+        .replace("\"down\": []", section("down", '"' + service + '"'));
+  }
+
+  private static String check(String service, String status) {
+    return """
+        {"service": "%s", "check": "http", "status": "%s", "output": "", "since": "2026-01-01T00:00:00Z"}
+        """
+        .formatted(service, status);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"light", "dark"})
+  void showsFailuresInRedAndDegradedStatesInAmber(String scheme) throws IOException {
+    show(
+        section(
+            "nodes",
+            down("lb1", 1, "shop/db:1")
+                .replace("\"tags\"", "\"standby\": [\"shop/db:1\"], \"tags\""),
+            row("healthy", 2, "alive", "shop/a:1", "shop/b:1", "shop/db:1"),
+            down("unhealthy", 3, "shop/a:1"),
+            row("failed", 4, "failed", "shop/a:1", "shop/out:1"),
+            row("missing", 5, "missing", "shop/a:1"),
+            down("drained", 6, "shop/b:1"),
+            down("starting", 7, "shop/b:1"),
+            down("unknown", 8, "shop/b:1"),
+            row("left", 9, "left", "shop/b:1"),
+            row("retained", 10, "failed", "shop/kept:1"),
+            row("rebooting", 11, "failed", "shop/db:1")),
+        """
+        "kept": [["retained", "shop/kept:1"]],
+        "reasons": {"unhealthy": {"shop/a:1": "status 503"}},
+        "reasonCodes": {"drained": {"shop/b:1": "DRAINED"}, "starting": {"shop/b:1": "AWAITING_CHECK"}}
+        """,
+        section(
+            "checks",
+            check("shop/x:1", "critical"),
+            check("shop/db:1", "critical"),
+            check("shop/x:1", "warning"),
+            check("shop/x:1", "pending"),
+            check("shop/x:1", "passing")),
+        section(
+            "problems",
+            problem("warning", "node", "node failed", "", "failed"),
+            problem("note", "node", "a note", "", "rebooting")
+                .replace("{", "{\"code\": \"" + ProblemCode.DRAINED_NODE_DOWN.word() + "\", ")));
+    browser.emulate(1400, 844, scheme);
+    assertThat(icons(".local .state"))
+        .isEqualTo(
+            "critical red octagon, standby grey circle, warning amber triangle,"
+                + " pending grey circle, passing green circle");
+    assertThat(icons(".instance"))
+        .contains(
+            "healthy green circle",
+            "unhealthy red octagon",
+            "failed red octagon",
+            "missing amber triangle",
+            "retained amber triangle",
+            "drained grey circle",
+            "starting grey circle",
+            "unknown grey circle",
+            "lb1 grey circle",
+            "rebooting grey circle");
+    assertThat(icons(".service"))
+        .isEqualTo(
+            "shop/kept red octagon, shop/out red octagon, shop/a amber triangle,"
+                + " shop/b green circle, shop/db green circle");
+    assertThat(icons(".tile"))
+        .contains(
+            "healthy green circle",
+            "failed red octagon",
+            "unhealthy amber triangle",
+            "missing amber triangle",
+            "left grey circle",
+            "rebooting grey circle");
+    assertThat(icons("h1, .problems > li"))
+        .isEqualTo("1 amber triangle, failed: amber triangle, rebooting: grey circle");
+
+    show(section("problems", problem("critical", "file", "a.cfg is out of date", "a.cfg", "lb1")));
+    assertThat(icons("h1, .problems > li")).isEqualTo("1 red octagon, lb1: red octagon");
+  }
+
+  @Test
+  void drawsOnlyAFewOfThirtyThousandInstances() throws IOException {
+    String[] rows = new String[1000];
+    for (int i = 0; i < rows.length; i++) {
+      int first = i % 10 * 30;
+      String[] services =
+          IntStream.range(first, first + 30)
+              .mapToObj(s -> "shop/s" + s + ":80")
+              .toArray(String[]::new);
+      rows[i] = row("web" + i, i % 250, "alive", services);
+    }
+    show(section("nodes", rows));
+    browser.eval("location.hash = '#services'");
+    browser.awaitText("Services 300 Nodes 1,000", "+95 more", "Show more of 300");
+    awaitNamed("nav [aria-current]", "Services");
+    assertThat(Integer.parseInt(browser.eval("document.querySelectorAll('*').length")))
+        .isLessThan(3000);
+  }
+
   @Test
   void showsTheRequestPath() throws IOException {
     String hostile = "<img src=x>\\u202e";
@@ -374,7 +604,8 @@ class DashboardIT {
     browser.awaitText(
         "All is well",
         "lb1 HAProxy reaches 2 of 3 web1 reaches 3 of 3 shop/web 3 of 3 in rotation"
-            + " web2 unreachable from lb1: <img src=x>\\u{202e} web1 web3");
+            + " web2 10.0.0.12:80 unreachable from lb1: <img src=x>\\u{202e}"
+            + " web1 10.0.0.11:80 web3 10.0.0.13:80");
     assertThat(named(".critical, .warning, img")).as("a note has no colour").isEmpty();
 
     show(
@@ -383,8 +614,10 @@ class DashboardIT {
         section("keys0", "[\"shop\", \"web\", 1, \"2026-01-01T00:00:00Z\"]"));
     browser.awaitText(
         "shop/web version 1", // The key with the name of the service has no problem.
-        "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in rotation web1 web2 web3 unreachable from lb1: connection refused");
-    assertThat(named(".way :is(li, a).critical")).isEqualTo("lb1 shop/web web1 web2 web3");
+        "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in rotation web1",
+        "web3 10.0.0.13:80 unreachable from lb1: connection refused");
+    assertThat(named(".way :is(li, .service, .instance).critical"))
+        .isEqualTo("lb1 shop/web web1 web2 web3");
     browser.eval("document.querySelector('.service').click()");
     browser.awaitText(
         "Consumers lb1 HAProxy reaches 0 of 3 Instances web1 10.0.0.11:80 unreachable");
@@ -395,13 +628,14 @@ class DashboardIT {
     List<SerfNode> nodes =
         serf.startJoined(List.of(node("web1").withTag("timezone", "UTC"), node("web2")));
     open(nodes.get(0).rpcAddr());
-    browser.awaitText("2 of 2 in rotation web1 web2");
+    browser.awaitText("2 of 2 in rotation web1");
     assertThat(browser.eval("document.querySelectorAll('.zone').length")).isEqualTo("0");
 
     nodes.get(1).setTag("zone", "ams");
-    browser.awaitText("2 of 2 in rotation web1 web2 ams", "web1 web:8080", "web2 ams web:8080");
+    browser.awaitText(
+        "web2 ams " + nodes.get(1).host() + ":8080", "web1 web:8080", "web2 ams web:8080");
     browser.eval("document.querySelector('.service').click()");
-    browser.awaitText("web2 ams " + nodes.get(1).host() + ":8080");
+    awaitNamed(".details .zone", "ams");
     browser.eval("document.querySelector('.tile .zone').click()");
     browser.awaitText("Zone ams Products shop");
   }
@@ -483,7 +717,7 @@ class DashboardIT {
   }
 
   @Test
-  void coloursEverythingLikeItsProblem() throws IOException {
+  void coloursWhatTheProblemsAreAbout() throws IOException {
     show(
         section(
             "nodes",
@@ -506,8 +740,8 @@ class DashboardIT {
         "web2 failed (45 min)",
         "a, b joined (4 min)");
     assertThat(browser.eval("document.querySelector('h1').innerText")).isEqualTo("3 problems");
-    assertThat(named("a.critical")).isEqualTo("lb1");
-    assertThat(named("a.warning")).isEqualTo("shop/web web2 web2");
+    assertThat(named(":is(a, .instance).critical")).isEqualTo("web2 lb1 web2");
+    assertThat(named(":is(a, .instance).warning")).isEqualTo("shop/web");
     assertThat(
             browser.eval(
                 "new Set([...document.querySelectorAll('.problems .critical h2')].map(getComputedStyle)"
@@ -568,7 +802,7 @@ class DashboardIT {
           """)
   void showsTheNetwork(String coordinates, String text) throws IOException {
     show().answer("map", coordinates);
-    browser.eval(SHOW_NETWORK);
+    showNetwork();
     browser.awaitText(text);
   }
 
@@ -632,7 +866,7 @@ class DashboardIT {
       Waiting.until(
           "the address of the service, not that of its node",
           () ->
-              assertThat(browser.eval("document.querySelector('.address')?.innerText"))
+              assertThat(browser.eval("document.querySelector('.details .address')?.innerText"))
                   .isEqualTo("10.9.0.1:1"));
       assertThat(browser.eval("location.hash")).isEqualTo("#service/shop%2Fdb");
       pressEscape();
@@ -715,8 +949,8 @@ class DashboardIT {
       PackagedProgram agent = open(fake.rpcAddr(), "--config=" + settings);
       browser.awaitText("web.cfg is out of date", "unknown keyword", "s0:80", "s3:80 +14 more");
       browser.awaitText(
-          "shop/api 2 of 2 in rotation b c drained, but still in rotation (fail-open)",
-          "shop/web 0 of 1 in rotation b drained");
+          "shop/api 2 of 2 in rotation b 127.0.0.1:1 c 127.0.0.1:1 drained, but still in rotation (fail-open)",
+          "shop/web 0 of 1 in rotation b 127.0.0.1:80 drained");
       assertThat(browser.text()).doesNotContain("[NOTICE]", "[ALERT]", "found in configuration");
       browser.eval("document.querySelector('.local summary').click()");
       browser.awaitText("[ALERT]", "found in configuration");
@@ -753,6 +987,10 @@ class DashboardIT {
         browser.type("#token", "open sesame\n");
         browser.awaitText("All is well", "Address");
         assertThat(browser.eval("location.pathname")).isEqualTo("/cluster/");
+        pressEscape();
+        browser.type("nav a[href='#nodes']", ENTER);
+        awaitNamed("nav [aria-current]", "Nodes");
+        assertThat(browser.eval("location.pathname + location.hash")).isEqualTo("/cluster/#nodes");
       }
       assertThat(agent.terminate()).isZero();
       browser.awaitText("The proxy in front of serf-handler returned status 503");
@@ -788,6 +1026,16 @@ class DashboardIT {
       })()\
       """;
 
+  private static void assertReadable(int width) {
+    for (String scheme : List.of("light", "dark")) {
+      browser.emulate(width, 844, scheme);
+      assertThat(browser.eval("document.documentElement.scrollWidth <= " + width))
+          .isEqualTo("true");
+      String lowest = browser.eval(LOWEST_CONTRAST);
+      assertThat(Double.parseDouble(lowest.split(" ", 2)[0])).as(lowest).isBetween(4.5, 20.0);
+    }
+  }
+
   @Test
   void canBeReadOnEachScreen() throws IOException {
     String name = "a".repeat(100);
@@ -810,17 +1058,14 @@ class DashboardIT {
             "{\"about\": \"shop/db\", \"version\": 1, \"having\": 1, \"nodes\": 2, \"from\": \""
                 + name
                 + "\"}"));
+    for (String view : List.of("Services", "Nodes", "Configuration", "Changes", "Overview")) {
+      browser.eval("[...document.links].find(a => a.innerText.startsWith('" + view + "')).click()");
+      awaitNamed("nav [aria-current]", view);
+      assertReadable(390);
+    }
     browser.eval("document.querySelector('.summary a').click()");
     browser.awaitText("Address");
-    for (int width : List.of(1920, 1400, 700, 390)) {
-      for (String scheme : List.of("light", "dark")) {
-        browser.emulate(width, 844, scheme);
-        assertThat(browser.eval("document.documentElement.scrollWidth <= " + width))
-            .isEqualTo("true");
-        String lowest = browser.eval(LOWEST_CONTRAST);
-        assertThat(Double.parseDouble(lowest.split(" ", 2)[0])).as(lowest).isBetween(4.5, 20.0);
-      }
-    }
+    List.of(1920, 1400, 700, 390).forEach(DashboardIT::assertReadable);
     assertThat(
             browser.eval(
                 "document.querySelector('.nodes').offsetTop < document.querySelector('.changes').offsetTop"))

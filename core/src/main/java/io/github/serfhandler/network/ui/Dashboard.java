@@ -35,13 +35,18 @@ public final class Dashboard implements AutoCloseable {
   /**
    * The settings of the dashboard. Immutable.
    *
+   * @param version the version of serf-handler
    * @param cluster the name of the cluster; empty if it has none
    * @param isSigned whether this node accepts only signed configuration
    * @param showsContents whether the page may show configuration values
    * @param plainFiles the files that are written without a check or a reload
    */
   public record Options(
-      String cluster, boolean isSigned, boolean showsContents, List<Path> plainFiles) {
+      String version,
+      String cluster,
+      boolean isSigned,
+      boolean showsContents,
+      List<Path> plainFiles) {
     public Options {
       plainFiles = List.copyOf(plainFiles);
     }
@@ -86,8 +91,7 @@ public final class Dashboard implements AutoCloseable {
     this.others = new PeerQueries(agent, System::nanoTime);
     this.state =
         new PageState(
-            options.cluster(),
-            options.isSigned(),
+            options,
             StaticFiles.version(),
             new LocalSections(work, services, options.plainFiles()),
             problems,

@@ -57,8 +57,7 @@ final class PageState implements AutoCloseable {
 
   private static final long CLOSE_MILLIS = 1000;
 
-  private final String name;
-  private final boolean isSigned;
+  private final Dashboard.Options options;
   private final String page;
   private final ProblemList problems;
   private final ClusterMonitor monitor;
@@ -101,13 +100,10 @@ final class PageState implements AutoCloseable {
   /**
    * Creates a state that is empty until the first snapshot.
    *
-   * @param name the name of the cluster; may be empty
-   * @param isSigned whether this node accepts only signed configuration
    * @param page a version string that changes with the page's scripts
    */
   PageState(
-      String name,
-      boolean isSigned,
+      Dashboard.Options options,
       String page,
       LocalSections local,
       ProblemList problems,
@@ -116,8 +112,7 @@ final class PageState implements AutoCloseable {
       HistoryFile historyFile,
       Clock clock,
       System.Logger log) {
-    this.name = name;
-    this.isSigned = isSigned;
+    this.options = options;
     this.page = page;
     this.local = local;
     this.problems = problems;
@@ -257,8 +252,9 @@ final class PageState implements AutoCloseable {
         Section.of(
             JsonObject.builder()
                 .put("self", snapshot == null ? "" : snapshot.self())
-                .put("fleet", name)
-                .put("signed", isSigned)
+                .put("version", options.version())
+                .put("fleet", options.cluster())
+                .put("signed", options.isSigned())
                 .put("started", started)
                 .put("page", page)
                 .build()));

@@ -12,12 +12,17 @@ const MAX_ROWS = 12
 
 const isOfKey = problem => !isOfService(problem)
 
-/** The keys, first those with a problem. */
-export function Configuration({ shown }) {
+/** Returns the keys, each with the level of its problems. */
+export function withLevels(keys) {
   const problems = grouped(state.problems.filter(isOfKey), ({ about }) => about)
-  const sorted = shown.map(key => ({ ...key, level: levelOf(problems.get(key.name) ?? []) })).sort(worstFirst)
+  return keys.map(key => ({ ...key, level: levelOf(problems.get(key.name) ?? []) }))
+}
+
+/** The keys, first those with a problem. */
+export function Configuration({ shown, count = MAX_ROWS }) {
+  const sorted = withLevels(shown).sort(worstFirst)
   return html`<section class="config"><h2>Configuration <span class="count">${plural(shown.length, 'key')}</span></h2>
-    <ul class="rows card"><${First} of=${sorted} count=${MAX_ROWS} as=${({ name, product, key, version, time, pairName, level }) => html`<li><a href=${link('config', name)}>
+    <ul class="rows card"><${First} of=${sorted} count=${count} as=${({ name, product, key, version, time, pairName, level }) => html`<li><a href=${link('config', name)}>
       <span class="name">${product}${pairName ? ': ' : '/'}<b>${pairName ? safe(pairName) : key}</b>${level && html` <span class=${'state ' + level}><${Mark} of=${level}/>has a problem</span>`}</span>
       <span>version ${version}</span>
       <time title=${time}>${clock(time)}</time></a></li>`}/></ul>

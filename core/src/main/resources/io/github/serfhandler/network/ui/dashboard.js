@@ -1,6 +1,6 @@
 // The page. Everything from the cluster is shown as text: Preact creates text nodes, never HTML.
 
-import { ConfigDetails, Configuration } from './config.js'
+import { ConfigDetails, Configuration, withLevels } from './config.js'
 import { html } from './html.js'
 import { ThisNode } from './local.js'
 import { isProblem, safe } from './model.js'
@@ -10,11 +10,16 @@ import { Changes, oldSince, Problems, Summary, verdict } from './problems.js'
 import { Rollouts } from './rollouts.js'
 import { ServiceDetails, Services } from './services.js'
 import { follow, setToken, state } from './state.js'
-import { link } from './text.js'
+import { Command, link, Mark, number } from './text.js'
 
 const { useEffect, useLayoutEffect, useMemo, useRef, useState } = preactHooks
 
 const DETAILS = { node: NodeDetails, service: ServiceDetails, config: ConfigDetails }
+
+const MANY = 50 // The number of rows that a view with only one list shows at first.
+
+/** The key of the current view in VIEWS. Details open on top of it. */
+let view = ''
 
 function decode(text) {
   try {
@@ -27,7 +32,7 @@ function decode(text) {
 /** Closes the details without scrolling to the top of the page. */
 function closeDetails(event) {
   event.preventDefault()
-  history.pushState(null, '', location.pathname)
+  history.pushState(null, '', location.pathname + (view && `#${view}`))
   draw()
 }
 
@@ -49,7 +54,58 @@ function Details({ place }) {
     <a class="close" href="#" onClick=${closeDetails} aria-label="Close">×</a><${Content} key=${place} name=${decode(name)}/></aside>` : null
 }
 
+// ---- Views
+
+const Overview = ({ found, words, filter }) => html`<div>
+    ${filter && Object.values(found).every(results => !results.length) && html`<p class="quiet">Nothing matches “${filter}”.</p>`}
+    ${filter && found.problems.length > 0 && html`<${Problems} shown=${found.problems}/>`}
+    ${found.services.length > 0 && html`<${Services} shown=${found.services}/>`}
+    ${found.nodes.length > 0 && html`<${Nodes} nodes=${found.nodes} words=${words}/>`}
+    ${found.config.length > 0 && html`<${Configuration} shown=${found.config}/>`}
+    ${state.process.signed && !state.process.fleet && html`<p class="quiet">Configuration is signed, but the cluster name is not set,${' '}
+      so a new node could accept an update for another cluster that trusts the same key.${' '}
+      Set <code>config.fleet</code> to the same name on all nodes and wherever you publish, then publish each value again.</p>`}</div>
+  <div class="side"><${Changes} shown=${found.changes}/><${ThisNode} found=${found}/></div>`
+
+const Empty = ({ children }) => html`<p class="empty card quiet">${children}</p>`
+
+/** The views by their URL fragment. `items` returns what a view lists, for the count and the mark in the navigation. */
+const VIEWS = {
+  '': { title: 'Overview', Content: Overview },
+  services: {
+    title: 'Services',
+    items: () => state.services,
+    Content: ({ found }) => found.services.length > 0
+      ? html`<${Services} shown=${found.services} count=${MANY}/>`
+      : html`<${Empty}>No node announces a service. Define services in the settings, or register them through the HTTP API.</>`,
+  },
+  nodes: {
+    title: 'Nodes',
+    items: () => [...state.nodes.values()],
+    Content: ({ found, words }) => html`<${Nodes} nodes=${found.nodes} words=${words}/><${MapSection}/>`,
+  },
+  configuration: {
+    title: 'Configuration',
+    items: () => withLevels(state.keys),
+    Content: ({ found }) => found.config.length > 0
+      ? html`<${Configuration} shown=${found.config} count=${MANY}/>`
+      : html`<${Empty}>This node has no configuration. To publish a key, see <${Command} text="serf-handler help config publish"/></>`,
+  },
+  changes: { title: 'Changes', Content: ({ found }) => html`<${Changes} shown=${found.changes} count=${MANY}/>` },
+}
+
+function Navigation({ current, onClick }) {
+  const lists = useMemo(() => Object.values(VIEWS).map(({ items }) => items?.()), [state.revision])
+  return html`<nav aria-label="Views">${Object.entries(VIEWS).map(([key, { title }], i) => {
+    const level = ['critical', 'warning'].find(level => lists[i]?.some(item => item.level === level))
+    return html`<a href=${`#${key}`} aria-current=${key === current ? 'page' : undefined} onClick=${onClick}>
+      ${title}${lists[i] && html` <span class="count">${number(lists[i].length)}</span>`}${level && html`<${Mark} of=${level}/>`}</a> `
+  })}</nav>`
+}
+
 // ---- The page
+
+const Brand = () => html`<span class="brand">serf-handler</span>`
 
 function Token() {
   useEffect(() => {
@@ -60,7 +116,7 @@ function Token() {
     setToken(event.target.elements.token.value.trim())
     event.target.reset()
   }
-  return html`<form class="token" onSubmit=${submit}><h1>serf-handler</h1>
+  return html`<form class="token card" onSubmit=${submit}><h1><${Brand}/></h1>
     <p>This dashboard requires the API token of the node that serves it. You can find the token in that node's settings:${' '}
       it is the value of <code>api.token</code>, or the content of the file named by <code>api.token_file</code>.</p>
     <label for="token">API token</label>
@@ -97,16 +153,16 @@ function Page({ place }) {
   const [filter, setFilter] = useState('')
   const words = useMemo(() => filter.toLowerCase().split(/\s+/).filter(Boolean), [filter])
   const found = useMemo(() => search(words), [words, state.revision])
-  const cluster = safe(state.process.fleet) || 'Serf cluster'
+  const cluster = safe(state.process.fleet)
   useEffect(() => {
     const [mark, words] = verdict()
-    document.title = `${{ critical: '×', warning: '▲', well: '●' }[mark]} ${words} – ${cluster}`
+    document.title = `${{ critical: '×', warning: '▲', well: '●' }[mark]} ${words} – ${cluster && `${cluster} – `}serf-handler`
   })
   const input = useRef()
   useEffect(() => {
     const keys = event => {
       if (event.key === 'Escape') {
-        if (location.hash) closeDetails(event)
+        if (location.hash.includes('/')) closeDetails(event)
         else setFilter('')
       } else if (event.key === '/' && event.target.tagName !== 'INPUT') {
         event.preventDefault()
@@ -116,32 +172,27 @@ function Page({ place }) {
     addEventListener('keydown', keys)
     return () => removeEventListener('keydown', keys)
   }, [])
-  return html`<header><span class="title">${cluster}</span>
+  const shown = filter ? '' : view // The search covers all views.
+  const { Content } = VIEWS[shown]
+  return html`<header><${Brand}/> <span class="version">${state.process.version}</span> ${cluster && html`<span class="cluster" title="Cluster">${cluster}</span>`}
       <input ref=${input} type="search" placeholder="Search nodes, services, keys  /" aria-label="Search"
         value=${filter} onInput=${event => setFilter(event.target.value)}
         onKeyDown=${event => event.key === 'Enter' && openResult(found, filter)}/></header>
-    <main class=${oldSince() ? 'old' : ''}>
-      <div class="top"><${Summary}/><${Rollouts}/></div>
-      <div>${Object.values(found).every(results => !results.length) && html`<p class="quiet">Nothing matches “${filter}”.</p>`}
-        ${filter && found.problems.length > 0 && html`<${Problems} shown=${found.problems}/>`}
-        ${found.services.length > 0 && html`<${Services} shown=${found.services}/>`}
-        ${found.nodes.length > 0 && html`<${Nodes} nodes=${found.nodes} words=${words}/>`}
-        ${found.config.length > 0 && html`<${Configuration} shown=${found.config}/>`}
-        ${!filter && html`<${MapSection}/>`}
-        ${state.process.signed && !state.process.fleet && html`<p class="quiet">Configuration is signed, but the cluster name is not set,${' '}
-          so a new node could accept an update for another cluster that trusts the same key.${' '}
-          Set <code>config.fleet</code> to the same name on all nodes and wherever you publish, then publish each value again.</p>`}</div>
-      <div class="side"><${Changes} shown=${found.changes}/><${ThisNode} found=${found}/></div>
+    <${Navigation} current=${shown} onClick=${() => { setFilter(''); scrollTo(0, 0) }}/>
+    <main class=${`${shown ? 'single' : 'overview'} ${oldSince() ? 'old' : ''}`}>
+      <div class="top"><${Summary} isBrief=${shown !== ''}/>${['', 'configuration'].includes(shown) && html`<${Rollouts}/>`}</div>
+      <${Content} ...${{ found, words, filter }}/>
     </main>
     <${Details} place=${place}/>`
 }
 
 function draw() {
+  if (Object.hasOwn(VIEWS, location.hash.slice(1))) view = location.hash.slice(1)
   const content = state.needsToken
     ? html`<${Token}/>`
     : state.ready
       ? html`<${Page} place=${location.hash}/>`
-      : html`<div class="loading"><p>${state.lost ? `${safe(state.lost.reason)}. Retrying.` : 'Waiting for the first response from the Serf agent'}</p>
+      : html`<div class="loading"><h1><${Brand}/></h1><p>${state.lost ? `${safe(state.lost.reason)}. Retrying.` : 'Waiting for the first response from the Serf agent'}</p>
         ${state.problems.length > 0 && html`<${Problems} shown=${state.problems}/>`}</div>`
   preact.render(content, document.getElementById('page'))
 }

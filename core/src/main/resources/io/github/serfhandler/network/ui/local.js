@@ -32,12 +32,15 @@ const File = ({ path, state, reason, output }) => html`<li><${State} of=${FILE_S
   ${reason && html`<p>${explanation(reason)}</p>`}
   ${output !== reason && html`<details><summary>Full output</summary><p>${safe(output)}</p></details>`}</li>`
 
-const CHECK_STATES = { passing: ['fine', 'passing'], warning: ['warning', 'warning'], pending: ['out', 'pending'] }
+const CHECK_MARKS = { passing: 'fine', warning: 'warning', critical: 'critical' }
 
-/** A critical check has the same level as its instance. */
-const failing = service => [state.nodes.get(state.process.self)?.instances.find(({ text }) => text === service)?.level || 'out', 'critical']
+/** Returns the mark and the word of a check. The check of a standby instance fails by design, so it is not shown as critical. */
+function checkState(service, status) {
+  const isStandby = status === 'critical' && state.nodes.get(state.process.self)?.standby?.includes(service)
+  return isStandby ? ['out', 'standby'] : [CHECK_MARKS[status] ?? 'out', status]
+}
 
-const Check = ({ service, check, status, output, since }) => html`<${State} of=${CHECK_STATES[status] ?? failing(service)}/>
+const Check = ({ service, check, status, output, since }) => html`<${State} of=${checkState(service, status)}/>
   ${safe(check)}<p title=${`${status} since ${clock(since)}`}>${explanation(output)}</p>`
 
 /** The checks of a service with their latest output. Only the checks of this node are known. */
@@ -59,6 +62,6 @@ export function ThisNode({ found }) {
     [`Checks on ${self}`, checks, one => html`<li><${Check} ...${one} check=${`${one.service} ${one.check}`}/></li>`],
     ['Configuration sources', found.stores, Store],
   ]
-  return html`<section class="local">${lists.map(([title, items, element]) =>
-    items.length > 0 && html`<h2>${safe(title)}${state.lost && html`<${AsOf}/>`}</h2><ul><${First} of=${items} count=${FEW} as=${element}/></ul>`)}</section>`
+  return lists.map(([title, items, element]) => items.length > 0 && html`<section class="local" key=${title}>
+    <h2>${safe(title)}${state.lost && html`<${AsOf}/>`}</h2><ul class="card"><${First} of=${items} count=${FEW} as=${element}/></ul></section>`)
 }

@@ -1,7 +1,8 @@
 // Derives the nodes, services and instances, and the severity of each, from the server's data.
 //
-// Colour has one meaning on the whole page, the severity of a problem: red for critical (an outage), amber for
-// warning (degraded). Every item on the page has one of these levels, or 'note', or '' for none.
+// Every item on the page has a level: 'critical' (red) if it has failed, 'warning' (amber) if it is degraded, 'note',
+// or '' for none. For example, an unhealthy instance is red, while its node and its service, which still has healthy
+// instances, are amber. An item is also at least as severe as the problems about it.
 
 const LEVELS = ['critical', 'warning', 'note', '']
 
@@ -12,14 +13,20 @@ const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 /** The instance states for the reason codes that are not failures. */
 const PLANNED = { DRAINED: 'drained', SET_BY_HAND: 'drained', AWAITING_CHECK: 'starting', RETURNING: 'starting' }
 
+/** The codes of the notes that report a failed node as expected. */
+const EXPECTED = ['drained_node_down', 'ephemeral_node_failed']
+
 /** Matches the address of an instance that does not use its node's address, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
-export const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/
+const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/
 
 /** Shows characters that are invisible or change the order of others as escapes, as the log does. */
 export const safe = text => text.replace(UNSAFE, c => '\\u{' + c.codePointAt(0).toString(16) + '}')
 
 const rank = level => LEVELS.indexOf(level)
 const worst = levels => LEVELS.find(level => levels.includes(level)) ?? ''
+
+/** Returns the level that an instance gives to its node and its service, which its failure only degrades. */
+const degraded = ({ level }) => (level === 'critical' ? 'warning' : level)
 
 export const isProblem = level => level === 'critical' || level === 'warning'
 
@@ -31,6 +38,13 @@ export const levelOf = problems => worst(problems.map(({ severity }) => severity
 
 /** Compares items by level, the most severe first. */
 export const worstFirst = (a, b) => rank(a.level) - rank(b.level)
+
+/** Returns the address of an instance and its port, if it has one, as in 10.0.0.3:80 or [2001:db8::3]:80. */
+export function endpoint({ node, text, service }) {
+  const port = text.replace(OWN_ADDRESS, '').slice(service.length)
+  const address = OWN_ADDRESS.exec(text)?.[1].replace(/[[\]]/g, '') ?? node.address
+  return (port && address.includes(':') ? `[${address}]` : address) + port
+}
 
 /** Groups items by key; an item can have several keys. */
 export function grouped(items, keys) {
@@ -48,11 +62,12 @@ export function grouped(items, keys) {
  * Returns the nodes by name, and the services.
  *
  * A node's `state` is that of Serf, or 'missing', or 'replaced' if it has failed and another name has its address now.
+ * Its `loss` is the level that this state causes.
  */
 export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
-  // A failure becomes a problem only after a few seconds, so levels are capped at that of the worst listed problem.
-  const limit = levelOf(problems.filter(({ severity }) => isProblem(severity)))
-  const listed = level => (rank(level) < rank(limit) ? limit : level)
+  // A failure becomes a problem only after a few seconds, and has no colour while the page says "All is well".
+  const isWell = !isProblem(levelOf(problems))
+  const listed = level => (isWell ? '' : level)
   const problemsOn = grouped(problems, problem => problem.nodes)
   const problemsAbout = grouped(problems.filter(isOfService), problem => problem.about)
   const keptOn = grouped(kept, ([node]) => node)
@@ -69,6 +84,7 @@ export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
     node.zone = safe(row.tags.find(tag => tag.startsWith(ZONE_TAG))?.slice(ZONE_TAG.length) ?? '')
     node.isAway = ['failed', 'missing'].includes(node.state)
     node.isGone = node.state !== 'alive' && !node.isAway
+    node.loss = node.isAway && !own.some(({ code }) => EXPECTED.includes(code)) ? listed(node.state === 'failed' ? 'critical' : 'warning') : ''
     node.instances = [...new Set([...row.services, ...stay])].map(text => instance(node, text, stay.includes(text), reasons, reasonCodes))
     return node
   })
@@ -76,7 +92,7 @@ export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
   const services = [...grouped(counted, one => one.service)].map(([name, instances]) =>
     service(name, instances, usesOf.get(name) ?? [], problemsAbout.get(name) ?? [], listed))
   for (const node of nodes) {
-    node.level = worst([levelOf(node.problems), node.isAway && listed('warning'), ...node.instances.map(one => one.level)])
+    node.level = worst([levelOf(node.problems), node.loss, ...node.instances.map(degraded)])
     node.text = searchText(node)
   }
   return { nodes: new Map(nodes.map(node => [node.key, node])), services: services.sort((a, b) => (a.name < b.name ? -1 : 1)) }
@@ -104,7 +120,6 @@ function service(name, instances, uses, problems, listed) {
   const onAlive = instances.filter(one => !one.node.isAway)
   const stays = onAlive.length > 0 && onAlive.every(one => one.isDrained && one.isInUse)
   const isOut = !instances.some(one => one.works)
-  const loss = listed(isOut && !stays ? 'critical' : 'warning')
   const reach = problems.filter(({ kind }) => kind === 'reach')
   const inUse = instances.filter(one => one.isInUse).length
   const users = uses.map(use => ({
@@ -119,8 +134,9 @@ function service(name, instances, uses, problems, listed) {
     for (const one of missed) if (one.works) one.unreached.push({ user, why: reasons.get(one.node.key) ?? '' })
   }
   for (const one of instances) {
+    const failure = one.word === 'unhealthy' ? listed('critical') : one.word === 'retained' ? listed('warning') : one.node.loss
     const isForAll = one.unreached.length === users.length
-    one.level = worst([one.isBroken && loss, ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
+    one.level = worst([failure, ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
   }
   const [product, short] = name.split('/')
   return {
@@ -130,7 +146,7 @@ function service(name, instances, uses, problems, listed) {
     instances,
     users: users.sort((a, b) => !a.program - !b.program || worstFirst(a, b)),
     inUse,
-    level: worst([levelOf(problems), isOut && loss, ...instances.map(one => one.level)]),
+    level: worst([levelOf(problems), isOut && listed(stays ? 'warning' : 'critical'), ...instances.map(degraded)]),
   }
 }
 

@@ -1,9 +1,10 @@
 // A map of the nodes by their round-trip times.
 
 import { html } from './html.js'
-import { safe } from './model.js'
+import { isProblem, safe } from './model.js'
 import { MAX_TILES } from './nodes.js'
 import { state, useData } from './state.js'
+import { MARKS } from './text.js'
 
 const { useMemo, useState } = preactHooks
 
@@ -70,10 +71,11 @@ function NetworkMap() {
       <circle class="center" r="6"/>
       ${distances.map(one => {
         const [x, y] = place(one)
-        const node = state.nodes.get(one[0][0])
-        return html`<g class=${node?.level} transform="translate(${x} ${y})" onClick=${() => setCenter(one[0][0])}
+        const level = state.nodes.get(one[0][0])?.level
+        return html`<g class=${level} transform="translate(${x} ${y})" onClick=${() => setCenter(one[0][0])}
           tabindex=${rows.length <= 40 ? 0 : -1} onFocus=${() => setAt(label(one))}
-          onKeyDown=${event => event.key === 'Enter' && setCenter(one[0][0])} onMouseOver=${() => setAt(label(one))}><circle r=${rows.length > MAX_TILES ? 2.5 : 4.5}/>
+          onKeyDown=${event => event.key === 'Enter' && setCenter(one[0][0])} onMouseOver=${() => setAt(label(one))}>
+          ${isProblem(level) ? html`<path d=${MARKS[level][1]} transform="scale(.75) translate(-8 -8)"/>` : html`<circle r=${rows.length > MAX_TILES ? 2.5 : 4.5}/>`}
           ${rows.length <= 40 && html`<text y="-7">${safe(one[0][0])}</text>`}</g>`
       })}</svg>`
 }

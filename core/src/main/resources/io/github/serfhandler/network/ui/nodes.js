@@ -53,7 +53,7 @@ function ServiceList({ node, product, words }) {
     const name = isOwn(one) ? one.text.slice(product.length + 1) : one.text
     return has(one) ? html`<span class=${'state ' + one.level}>${name.split(':', 1)[0]} ${one.word || 'unreachable'}</span> ` : html`<span>${name}</span> `
   })}${rest.length > 0 && html`<span>+${number(rest.length)} more</span> `}
-    ${node.state === 'alive' && node.problems.length > 0 && !sorted.some(one => one.level === node.level) &&
+    ${node.state === 'alive' && node.problems.length > 0 && !sorted.some(one => worstFirst(one, node) <= 0) &&
       html`<span class=${'state ' + node.level}>${count}</span>`}</div>`
 }
 
@@ -67,7 +67,7 @@ function Tile({ node, product, words, first, brief }) {
   const mark = markOf(node)
   return html`<li><a class=${'tile ' + mark} href=${link('node', node.key)} tabindex=${first ? 0 : -1}>
     <${Mark} of=${mark}/><span><b>${node.name}</b><${Zone} of=${node}/></span> ${wordOf(node) !== 'alive' && html`<span class=${'state ' + mark}>${wordOf(node)}</span>`}
-    ${!brief && html`<${ServiceList} ...${{ node, product, words }}/>`}</a></li>`
+    ${!brief && html`<code class="address">${node.address}</code><${ServiceList} ...${{ node, product, words }}/>`}</a></li>`
 }
 
 function Tiles({ nodes, ...rest }) {

@@ -3,7 +3,7 @@
 import { html } from './html.js'
 import { grouped, levelOf, safe } from './model.js'
 import { state } from './state.js'
-import { clock, day, duration, explanation, First, link, list, Mark, plural, Remedy, Since, TIME } from './text.js'
+import { clock, day, duration, explanation, First, link, list, Mark, number, plural, Remedy, Since, TIME } from './text.js'
 
 const FEW = 8
 const FEW_PROBLEMS = 4
@@ -67,8 +67,8 @@ function excuse(node) {
 const Unavailable = () => [...grouped([...state.nodes.values()].filter(node => node.isAway), excuse)].map(([why, nodes]) =>
   html`<p class="unavailable quiet">${list(nodes.map(node => node.name))} ${nodes.length > 1 ? 'are' : 'is'} unavailable. ${why}</p>`)
 
-/** The overall status, and the list of problems and notes below it. */
-export function Summary() {
+/** The overall status, and the list of problems and notes below it. A brief summary lists only the most severe one. */
+export function Summary({ isBrief }) {
   const { lost } = state
   const lostProblem = lost && { severity: 'critical', kind: 'agent', problem: lost.reason, nodes: [], reason: '', remedy: '', since: lost.since }
   const problems = lost ? [lostProblem, ...state.problems] : state.problems
@@ -81,7 +81,8 @@ export function Summary() {
       <p class="quiet">${plural(state.nodes.size, 'node')}, ${plural(state.services.length, 'service')} in ${plural(products, 'product')},${' '}
         seen by ${safe(state.process.self)}</p></div>
     ${mark === 'well' && html`<${Unavailable}/>`}
-    ${problems.length > 0 && html`<ul class="problems card"><${First} of=${problems} count=${FEW_PROBLEMS} as=${Listed}/></ul>`}
+    ${problems.length > 0 && html`<ul class="problems card"><${First} of=${isBrief ? problems.slice(0, 1) : problems} count=${FEW_PROBLEMS} as=${Listed}/>
+      ${isBrief && problems.length > 1 && html`<li class="more"><a href="#">${number(problems.length - 1)} more in the overview</a></li>`}</ul>`}
     ${oldSince() > 0 && html`<p class="stale">${wasWell && 'All was well at the last update. '}The last known state is shown below. Retrying.</p>`}
   </section>`
 }
@@ -102,7 +103,7 @@ function Change(change, i, all) {
 export const Problems = ({ shown }) =>
   html`<section><h2>Problems</h2><ul class="problems card"><${First} of=${shown} count=${FEW} as=${Listed}/></ul></section>`
 
-export const Changes = ({ shown }) => html`<section class="changes"><h2>Recent changes</h2>
+export const Changes = ({ shown, count = FEW }) => html`<section class="changes"><h2>Recent changes</h2>
     ${state.changes.length === 0 && html`<p class="quiet">No changes since serf-handler started (${clock(state.process.started)}).</p>`}
-    <ol><${First} of=${shown} count=${FEW} as=${Change}/></ol>
+    <ol class="card"><${First} of=${shown} count=${count} as=${Change}/></ol>
   </section>`

@@ -2,15 +2,16 @@
 
 import { html } from './html.js'
 import { Checks } from './local.js'
-import { grouped, isOfService, OWN_ADDRESS, safe, worstFirst } from './model.js'
+import { endpoint, grouped, isOfService, safe, worstFirst } from './model.js'
 import { AsOf, ProblemsOf } from './problems.js'
 import { state } from './state.js'
-import { Command, explanation, First, link, list, Mark, NodeLink, number, plural, Zone } from './text.js'
+import { Command, explanation, First, link, list, Mark, number, plural, Zone } from './text.js'
 
 const FEW = 8
 const MAX_USERS = 3 // In a row; the details have all of them.
 const MAX_FINDINGS = 3
 const MAX_NAMES = 8
+const MAX_INSTANCES = 5 // For each finding in a row.
 const MAX_ROWS = 100
 
 const inUse = service => `${number(service.inUse)} of ${number(service.instances.length)} in rotation`
@@ -36,6 +37,13 @@ function finding({ works, isInUse, isBroken, word, why, downIds, unreached }) {
 /** The containers or service IDs of an instance. */
 const Names = ({ of: { names } }) => names.length > 0 && html` <span class="quiet">${list(names)}</span>`
 
+/** The address of an instance; one click selects it. */
+const Address = ({ of: instance }) => html`<code class="address">${endpoint(instance)}</code>`
+
+const Instance = one => html`<span class=${'instance ' + markOf(one)}>
+  <span><a class="name" href=${link('node', one.node.key)}><${Mark} of=${markOf(one)}/>${one.node.name}</a><${Zone} of=${one.node}/><${Names} of=${one}/></span>${' '}
+  <${Address} of=${one}/></span> `
+
 const User = user => html`<li class=${user.level}><a href=${link('node', user.node)}>
   <span class="name">${user.level && html`<${Mark} of=${user.level}/>`}<b>${safe(user.node)}</b> <span class="quiet">${safe(user.program)}</span></span>${' '}
   <span class="sees">${reaches(user)}</span></a></li>`
@@ -58,8 +66,8 @@ function Instances({ service: { name, instances } }) {
   const hidden = findings.slice(MAX_FINDINGS).flatMap(([, some]) => some).length
   const more = text => html`<a class="rest" href=${link('service', name)}>${text}</a>`
   const Line = ([text, some]) => {
-    const count = some.length > MAX_NAMES + 1 ? MAX_NAMES : some.length
-    return html`<li>${some.slice(0, count).map(one => html`<${NodeLink} name=${one.node.key} mark=${markOf(one)}><${Zone} of=${one.node}/><${Names} of=${one}/></> `)}
+    const count = some.length > MAX_INSTANCES + 1 ? MAX_INSTANCES : some.length
+    return html`<li>${some.slice(0, count).map(Instance)}
       ${count < some.length && more(`+${number(some.length - count)} more`)}
       ${text && html` <span class="finding">${text}</span>`}</li>`
   }
@@ -71,36 +79,29 @@ function Instances({ service: { name, instances } }) {
 const Way = service => html`<li class="way" key=${service.name}>
   ${service.users.length > 0 && html`<${Users} service=${service}/> <span class="arrow in"/>`}
   <a class=${'service ' + service.level} href=${link('service', service.name)}>
-    <span class="name">${service.level && html`<${Mark} of=${service.level}/>`}${service.product}/<b>${service.service}</b></span>${' '}
+    <span class="name"><${Mark} of=${service.level || (service.instances.some(one => one.works) ? 'fine' : 'out')}/>${service.product}/<b>${service.service}</b></span>${' '}
     <span class="sees">${inUse(service)}</span></a>
   <span class="arrow"/> <${Instances} service=${service}/></li>`
 
 const hasBalancer = service => service.users.some(user => user.program)
 
 /** The services: first those with problems, then those behind a load balancer. */
-export function Services({ shown }) {
+export function Services({ shown, count = FEW }) {
   const sorted = [...shown].sort((a, b) => worstFirst(a, b) || hasBalancer(b) - hasBalancer(a) || !a.users.length - !b.users.length)
   const isUsed = shown.some(service => service.users.length > 0)
   return html`<section class=${isUsed ? 'services' : 'services unused'}><h2>Services<${AsOf}/></h2>
     <div class="card"><div class="way heads" aria-hidden="true">${isUsed && html`<span>Consumers</span>`}<span>Service</span><span>Instances</span></div>
-      <ul><${First} of=${sorted} count=${FEW} as=${Way}/></ul></div>
+      <ul><${First} of=${sorted} count=${count} as=${Way}/></ul></div>
   </section>`
 }
 
 // ---- Details
 
-/** The address and port of an instance. */
-function endpoint({ node, text, service }) {
-  const port = text.replace(OWN_ADDRESS, '').slice(service.length)
-  const address = port && node.address.includes(':') ? `[${node.address}]` : node.address
-  return (OWN_ADDRESS.exec(text)?.[1] ?? address) + port
-}
-
 /** The details of an instance, with the undrain command if it is drained. */
 export function InstanceDetails({ instance, children }) {
   const { node, text, service, why, word, isDrained, isBroken } = instance
   const found = finding(isBroken || !why ? instance : { ...instance, word: isDrained ? explanation(why) : `${word}: ${explanation(why)}` })
-  return html`<li><${Mark} of=${markOf(instance)}/> ${children}<${Names} of=${instance}/> <span class="address">${endpoint(instance)}</span>
+  return html`<li><${Mark} of=${markOf(instance)}/> ${children}<${Names} of=${instance}/> <${Address} of=${instance}/>
     ${found && html`<p>${found}</p>`}
     ${isDrained && html`<p class="remedy">To undrain it, run on ${node.name}: <${Command} text=${`serf-handler undrain${node.drained ? '' : ` ${service}`}`}/></p>`}
     <${Checks} node=${node} service=${text}/></li>`
@@ -108,7 +109,7 @@ export function InstanceDetails({ instance, children }) {
 
 /** A consumer's reachability results for a service. */
 export const UseDetails = ({ use, children }) => html`<li><${Mark} of=${use.level || (use.instances > 0 ? 'fine' : 'out')}/> ${children}${' '}
-  <span class="quiet">${safe(use.program)}</span> <span class="address">${reaches(use)}</span></li>`
+  <span class="quiet">${safe(use.program)}</span> <span class="sees">${reaches(use)}</span></li>`
 
 export function ServiceDetails({ name }) {
   const service = state.services.find(one => one.name === name)

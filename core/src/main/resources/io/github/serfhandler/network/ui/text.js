@@ -52,7 +52,7 @@ export function Since({ time }) {
 const circle = radius => `M8 ${8 - radius}a${radius} ${radius} 0 1 0 0 ${2 * radius}a${radius} ${radius} 0 1 0 0-${2 * radius}z`
 
 /** Each meaning has its own shape, for colour-blind users: [accessible name, SVG path in a 16 x 16 box]. */
-const MARKS = {
+export const MARKS = {
   critical: ['critical', 'M5 1h6l4 4v6l-4 4H5l-4-4V5zM5.7 4.5 4.5 5.7 6.8 8l-2.3 2.3 1.2 1.2L8 9.2l2.3 2.3 1.2-1.2L9.2 8l2.3-2.3-1.2-1.2L8 6.8z'],
   warning: ['warning', 'M7.3 1h1.4l7 12.3-.7 1.2H1l-.7-1.2zM7.2 5.4V10h1.6V5.4zM7.2 11.2v1.6h1.6v-1.6z'],
   note: ['note', `${circle(7)}${circle(5.7)}M7.3 7.1v4.4h1.4V7.1zM7.3 4.5V6h1.4V4.5z`],
@@ -70,7 +70,7 @@ export function Mark({ of: kind }) {
     <path d=${outline}/></svg>`
 }
 
-export const NodeLink = ({ name, mark, children }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}${children}</a>`
+export const NodeLink = ({ name, mark }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}</a>`
 
 /** The zone of a node, to follow its name; nothing if the node has none. */
 export const Zone = ({ of: { zone } }) => zone !== '' && html` <span class="zone" title=${'zone ' + zone}>${zone}</span>`

@@ -123,7 +123,8 @@ class DashboardTest {
     problems.own("test", () -> found);
     dashboard =
         new Dashboard(
-            new Dashboard.Options("shop-eu", true, true, List.of(Path.of("/etc/plain.json"))),
+            new Dashboard.Options(
+                "1.2.3", "shop-eu", true, true, List.of(Path.of("/etc/plain.json"))),
             store,
             api,
             problems,
@@ -230,6 +231,7 @@ class DashboardTest {
         "/ui/",
         "/ui/dashboard.js",
         "/ui/dashboard.css",
+        "/ui/icon.svg",
         "/ui/config.js",
         "/ui/html.js",
         "/ui/local.js",
@@ -259,6 +261,11 @@ class DashboardTest {
   }
 
   @Test
+  void hasTheSameLogoAsTheManual() throws Exception {
+    assertThat(Path.of("../docs/img/logo.svg")).hasBinaryContent(get("/ui/icon.svg").body());
+  }
+
+  @Test
   void redirectsToThePageAndServesNothingElse() throws Exception {
     assertThat(get("/").headers().firstValue("Location")).contains("ui/");
     assertThat(get("/ui").headers().firstValue("Location")).contains("ui/");
@@ -284,6 +291,7 @@ class DashboardTest {
     show(member("a", ALIVE), member("b", ALIVE, WEB), member("c", ALIVE, WEB));
     JsonValue state = first();
     assertThat(texts(state, "nodes", "state")).containsExactly("alive", "alive", "alive");
+    assertThat(state.required("process").required("version").asText()).isEqualTo("1.2.3");
     assertThat(state.required("process").required("fleet").asText()).isEqualTo("shop-eu");
     assertThat(state.required("process").required("signed")).isEqualTo(JsonValue.of(true));
 

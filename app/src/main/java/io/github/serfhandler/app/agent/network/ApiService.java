@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent.network;
 
+import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.control.CommandRoutes;
 import io.github.serfhandler.app.control.RelayRoutes;
 import io.github.serfhandler.app.settings.Factories;
@@ -140,6 +141,7 @@ final class ApiService implements PortService {
     this.dashboard =
         new Dashboard(
             new Dashboard.Options(
+                Cli.version(),
                 settings.get(SettingsTable.CONFIG_FLEET).orElse(""),
                 !settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty(),
                 settings.value(SettingsTable.API_KV),
