@@ -410,6 +410,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       case "L4OK", "L6OK", "L7OK", "L7OKC" -> badResponse("again");
       case "L4TOUT" -> Reason.other(detail.isEmpty() ? ConnectProbe.NO_ANSWER : detail);
       case "L4CON", "SOCKERR" -> Reason.other(detail.isEmpty() ? "no connection" : detail);
+      case "INI" -> Reason.other("its check failed before HAProxy was reloaded");
       case "L6TOUT", "L7TOUT" -> badResponse("too late");
       case "L6RSP" -> badResponse("without valid TLS");
       case "L7RSP" -> badResponse("in another protocol, or not as expected");

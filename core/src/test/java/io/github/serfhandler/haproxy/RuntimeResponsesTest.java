@@ -124,6 +124,7 @@ class RuntimeResponsesTest {
           L7STS/503, HTTP status    | it answers with the status 503
           L7TOUT                    | it answers too late
           L6RSP, SSL handshake      | it answers without valid TLS
+          * INI                     | its check failed before HAProxy was reloaded
           PROCERR/1, of a script    | PROCERR/1, of a script
           """)
   void saysTheResultOfACheckInWords(String check, String words) {
