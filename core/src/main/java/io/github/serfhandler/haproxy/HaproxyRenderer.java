@@ -64,23 +64,15 @@ public final class HaproxyRenderer implements Renderer {
 
   /** Creates a renderer. */
   public HaproxyRenderer(HaproxySettings settings) {
-    this(settings, false);
-  }
-
-  /**
-   * Creates a renderer.
-   *
-   * @param isGraceful whether each section gets the options that keep requests from failing when a
-   *     server stops or HAProxy reloads. A second {@code defaults} section could not add them,
-   *     because it would discard the user's defaults.
-   */
-  public HaproxyRenderer(HaproxySettings settings, boolean isGraceful) {
-    this(settings, isGraceful, List.of());
+    this(settings, false, List.of());
   }
 
   /**
    * Creates a renderer for a file that HAProxy loads after files of the user.
    *
+   * @param isGraceful whether each section gets the options that keep requests from failing when a
+   *     server stops or HAProxy reloads. A second {@code defaults} section could not add them,
+   *     because it would discard the user's defaults.
    * @param check the check command, whose {@code -f} options name those files. The graceful options
    *     do not override their {@code defaults}.
    */

@@ -110,16 +110,6 @@ public final class DockerDaemon implements AutoCloseable {
         .map(reason -> "no Docker daemon can start here: " + reason);
   }
 
-  /**
-   * Starts a daemon in a new network, which has only a loopback interface and Docker's bridge.
-   *
-   * @param folder an existing folder for the socket and the log
-   * @param options further options of {@code dockerd}
-   */
-  public static DockerDaemon inNewNetwork(Path folder, String... options) {
-    return create(folder, options, "unshare", "--net");
-  }
-
   /** Starts a daemon in the network namespace of a process, which must not be that of this JVM. */
   public static DockerDaemon inNetworkOf(long pid, Path folder, String... options) {
     if (network(pid).equals(network(ProcessHandle.current().pid()))) {
@@ -213,11 +203,6 @@ public final class DockerDaemon implements AutoCloseable {
             "--config=" + folder.resolve("docker-client"),
             "--host=unix://" + socket());
     return ShortCommand.run(concat(client, args)).strip();
-  }
-
-  /** Wraps a command so that it runs in the daemon's network. */
-  public List<String> inNetwork(String... command) {
-    return concat(List.of("nsenter", "--target=" + init.pid(), "--net", "--"), command);
   }
 
   /** Returns the main process of a running container, for a crash that bypasses the daemon. */

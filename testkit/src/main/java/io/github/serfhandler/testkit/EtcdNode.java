@@ -81,11 +81,6 @@ public final class EtcdNode implements AutoCloseable {
     return URI.create(options.scheme() + "://" + host() + ":" + CLIENT_PORT);
   }
 
-  /** Returns the process id. */
-  public synchronized long pid() {
-    return running().pid();
-  }
-
   /** Whether the process exists, paused or not. */
   public synchronized boolean isRunning() {
     return process != null && process.isRunning();

@@ -33,10 +33,6 @@ public final class Deadline {
     return nanos <= 0 ? 0 : (int) Math.min(Integer.MAX_VALUE, (nanos + 999_999) / 1_000_000);
   }
 
-  public boolean passed() {
-    return remainingNanos() <= 0;
-  }
-
   /** Returns the original timeout. */
   public Duration timeout() {
     return timeout;

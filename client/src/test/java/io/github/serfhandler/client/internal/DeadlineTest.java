@@ -9,7 +9,7 @@ class DeadlineTest {
 
   @Test
   void passes() {
-    assertThat(Deadline.in(Duration.ZERO).passed()).isTrue();
+    assertThat(Deadline.in(Duration.ZERO).remainingNanos()).isNotPositive();
     assertThat(Deadline.in(Duration.ZERO).remainingMillis()).isZero();
     assertThat(Deadline.in(Duration.ofSeconds(-1)).remainingMillis()).isZero();
   }
@@ -17,7 +17,7 @@ class DeadlineTest {
   @Test
   void neverOverflows() {
     Deadline never = Deadline.in(Duration.ofSeconds(Long.MAX_VALUE));
-    assertThat(never.passed()).isFalse();
+    assertThat(never.remainingNanos()).isPositive();
     assertThat(never.remainingMillis()).isEqualTo(Integer.MAX_VALUE);
   }
 

@@ -16,6 +16,7 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.MemberSurvey;
 import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ReachabilityMonitor;
@@ -211,7 +212,7 @@ public final class ClusterMonitor
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.log = log;
-    this.reasons = new ReasonQueries(agent, budget, log);
+    this.reasons = new ReasonQueries(agent, budget, log, System::nanoTime);
     this.reach = new ReachabilityMonitor(nanoTime, log);
     this.budget = budget;
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
@@ -473,7 +474,7 @@ public final class ClusterMonitor
       isAsking = true;
     }
     try (SerfClient client = agent.get()) {
-      StatusQuery query = new StatusQuery(client, seen, nodes);
+      StatusQuery query = new StatusQuery(SerfReader.of(client), seen, nodes, Set.of());
       long time = clock.millis();
       accept(worker.interruptibly(() -> query.askAsDaemon(isIntroduction, time)));
       synchronized (this) {

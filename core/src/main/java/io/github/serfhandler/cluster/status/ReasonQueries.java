@@ -122,11 +122,7 @@ public final class ReasonQueries implements AutoCloseable {
    *
    * @param agent supplies a new connection to the Serf agent
    */
-  public ReasonQueries(Supplier<SerfClient> agent, GossipBudget budget, System.Logger log) {
-    this(agent, budget, log, System::nanoTime);
-  }
-
-  ReasonQueries(
+  public ReasonQueries(
       Supplier<SerfClient> agent, GossipBudget budget, System.Logger log, LongSupplier nanoTime) {
     this.agent = agent;
     this.budget = budget;

@@ -5,7 +5,6 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
-import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -47,13 +46,8 @@ public final class StatusQuery {
 
   private final Map<String, NodeStatus> answers = new HashMap<>();
 
-  /** Creates a query without sending it. */
-  StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
-    this(SerfReader.of(client), snapshot, known, Set.of());
-  }
-
   /**
-   * Creates a query for a command, without sending it.
+   * Creates a query without sending it.
    *
    * @param serfOnly the nodes not to wait for; see {@link SerfOnlyNodes}
    */

@@ -11,7 +11,6 @@ import io.github.serfhandler.service.replication.DirectMessages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongSupplier;
 
 /**
  * Forwards user events directly to other nodes, so that a published value or a script's event
@@ -29,18 +28,12 @@ public final class EventRelay implements SnapshotListener {
   private static final int MAX_EVENTS_PER_SECOND = 50;
 
   private final DirectMessages messages;
-  private final LongSupplier nanoTime;
   private volatile List<Member> next = List.of();
   private long second;
   private int events;
 
   public EventRelay(DirectMessages messages) {
-    this(messages, System::nanoTime);
-  }
-
-  EventRelay(DirectMessages messages, LongSupplier nanoTime) {
     this.messages = messages;
-    this.nanoTime = nanoTime;
   }
 
   @Override
@@ -75,7 +68,7 @@ public final class EventRelay implements SnapshotListener {
   }
 
   private synchronized boolean exceedsRateLimit() {
-    long now = nanoTime.getAsLong();
+    long now = System.nanoTime();
     if (events == 0 || now - second >= SECOND) {
       second = now;
       events = 0;

@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * <p>This class measures the cluster and the files. Other packages add their own metrics.
  */
 public final class Metrics implements SnapshotListener {
-  /** The HTTP content type of {@link #text}. */
-  public static final String CONTENT_TYPE = PrometheusText.CONTENT_TYPE;
-
   private static final Duration MAX_PAUSE = Duration.ofMinutes(5);
 
   /** The last discovery pass and its time. */

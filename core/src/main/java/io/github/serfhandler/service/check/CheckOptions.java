@@ -39,7 +39,17 @@ public record CheckOptions(
 
   /** The defaults, with no option set. */
   public static final CheckOptions NONE =
-      new CheckOptions("", Request.GET, false, "", false, 0, false, JsonObject.EMPTY);
+      new CheckOptions(
+          "",
+          Request.GET,
+          false,
+          "",
+          false,
+          0,
+          false,
+          JsonObject.EMPTY,
+          /* verifiesCertificate= */ false,
+          /* hasExplicitFall= */ false);
 
   /**
    * The parts of an http check's request other than the URL. Immutable.
@@ -93,29 +103,6 @@ public record CheckOptions(
     public Request(String method, Map<String, List<String>> header, String body) {
       this(method, new TreeMap<>(header), body, /* followsRedirects= */ true);
     }
-  }
-
-  /** Creates the options of a check that accepts any certificate. */
-  public CheckOptions(
-      String notes,
-      Request request,
-      boolean tls,
-      String serverName,
-      boolean warningFails,
-      int warnAfter,
-      boolean separate,
-      JsonObject unused) {
-    this(
-        notes,
-        request,
-        tls,
-        serverName,
-        warningFails,
-        warnAfter,
-        separate,
-        unused,
-        /* verifiesCertificate= */ false,
-        /* hasExplicitFall= */ false);
   }
 
   /** Returns the TLS settings for a connection to the endpoint. */

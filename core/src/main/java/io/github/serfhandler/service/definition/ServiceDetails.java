@@ -28,19 +28,16 @@ public record ServiceDetails(
     boolean isUnresolved) {
   /** The defaults, with no field set. */
   public static final ServiceDetails NONE =
-      new ServiceDetails("", Collections.emptySortedMap(), Weights.NONE, JsonObject.EMPTY);
+      new ServiceDetails(
+          "",
+          Collections.emptySortedMap(),
+          Weights.NONE,
+          JsonObject.EMPTY,
+          "",
+          /* isUnresolved= */ false);
 
   public ServiceDetails {
     taggedAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
-  }
-
-  /** Creates the details of a service with a legal name and a resolved address. */
-  public ServiceDetails(
-      String address,
-      SortedMap<String, TaggedAddress> taggedAddresses,
-      Weights weights,
-      JsonObject unused) {
-    this(address, taggedAddresses, weights, unused, "", /* isUnresolved= */ false);
   }
 
   ServiceDetails withUnresolved(boolean hasNoAddress) {

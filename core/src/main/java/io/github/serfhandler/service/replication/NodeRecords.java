@@ -283,12 +283,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   /** Stores a copy that its owner has sent, replacing the node's previous one. */
   void put(NodeRecord record) {
-    boolean unused = put(record, record.hash());
-  }
-
-  /** Stores a copy that its owner has sent. */
-  boolean put(NodeRecord record, String older) {
-    return put(record, older, /* isFromOwner= */ true);
+    boolean unused = put(record, record.hash(), /* isFromOwner= */ true);
   }
 
   /**
@@ -622,7 +617,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     List<?> rule = base == null ? List.of(source) : List.of(source, base);
     Node next = copy.to;
     if (next == null || copy.from != node || !copy.fromRule.equals(rule)) {
-      next = merged(copy, node, isNewer, base);
+      next = merged(copy, node, isNewer, /* withTagged= */ isNewer, base);
       copy.from = node;
       copy.fromRule = rule;
       copy.isBrief = false;
@@ -645,11 +640,6 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     boolean hasLostTags =
         copy != null && copy.age.isConfirmed() && !node.tags().containsKey(Node.RECORD);
     return copy == null ? node : merged(copy, node, /* isNewer= */ false, hasLostTags, null);
-  }
-
-  @GuardedBy("this")
-  private Node merged(Copy copy, Node node, boolean isNewer, @Nullable Map<String, String> base) {
-    return merged(copy, node, isNewer, /* withTagged= */ isNewer, base);
   }
 
   /**

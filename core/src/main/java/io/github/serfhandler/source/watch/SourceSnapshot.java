@@ -1,7 +1,6 @@
 package io.github.serfhandler.source.watch;
 
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.DamagedFiles;
@@ -66,10 +65,6 @@ final class SourceSnapshot {
 
   /** Whether the main file has to be rewritten. */
   private boolean isFileStale = true;
-
-  SourceSnapshot(String source, FileStore store, Path file) {
-    this(source, store, file, KeyLimit.inMemory());
-  }
 
   SourceSnapshot(String source, FileStore store, Path file, int maxKeys) {
     this.source = source;

@@ -1,6 +1,7 @@
 package io.github.serfhandler.source.watch;
 
 import io.github.serfhandler.cluster.rollout.RolloutQueue;
+import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.SigningKey;
@@ -103,7 +104,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     for (Map.Entry<String, ConfigSource> entry : sources.entrySet()) {
       ConfigSource source = entry.getValue();
       Path file = confDir.resolve(StateFile.FOLDER).resolve("watch/" + entry.getKey() + ".json");
-      SourceSnapshot snapshot = new SourceSnapshot(source.identity(), store, file);
+      SourceSnapshot snapshot =
+          new SourceSnapshot(source.identity(), store, file, KeyLimit.inMemory());
       snapshot.load().ifPresent(problem -> log.log(Level.WARNING, problem));
       SourceWatcher watcher =
           new SourceWatcher(

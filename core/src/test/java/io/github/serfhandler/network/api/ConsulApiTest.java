@@ -140,7 +140,8 @@ class ConsulApiTest {
         new ReasonQueries(
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             Budgets.unlimited(),
-            log);
+            log,
+            System::nanoTime);
     ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
     metadata = new MetadataWatcher(index.share(), log);
     api = new ConsulApi(joined, index, showsKeys, reasons, log);

@@ -164,7 +164,8 @@ class OddRequestsTest {
         new ReasonQueries(
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             Budgets.unlimited(),
-            log);
+            log,
+            System::nanoTime);
     ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
     ConsulApi api = new ConsulApi(false, index, true, reasons, log);
     open.addAll(List.of(api, server, reasons));

@@ -249,7 +249,13 @@ class RegistrationApiTest {
                         Duration.ofHours(72),
                         HealthStatus.PENDING)),
                 false,
-                new ServiceDetails("10.0.0.1", new TreeMap<>(), Weights.NONE, JsonObject.EMPTY)));
+                new ServiceDetails(
+                    "10.0.0.1",
+                    new TreeMap<>(),
+                    Weights.NONE,
+                    JsonObject.EMPTY,
+                    "",
+                    /* isUnresolved= */ false)));
   }
 
   @Test

@@ -302,7 +302,12 @@ class NodeRecordsTest {
     records.put(record);
     files.write(records, Set.of("n1"));
     assertThat(command.apply(tags).nodes().get(0).services()).hasSize(3);
-    assertThat(records.put(record("shop/web:80", service(State.FAILS, true)), "other")).isTrue();
+    assertThat(
+            records.put(
+                record("shop/web:80", service(State.FAILS, true)),
+                "other",
+                /* isFromOwner= */ true))
+        .isTrue();
     files.write(records, Set.of("n1"));
     assertThat(command.apply(tags).nodes().get(0).services())
         .singleElement()
