@@ -1,6 +1,7 @@
 package io.github.serfhandler.cluster;
 
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * What a member has shown about the release of serf-handler that it runs. Silence changes nothing.
@@ -39,11 +40,6 @@ public enum Release {
 
   /** Parses a {@link #word}. Any other text means {@link #UNKNOWN}. */
   static Release of(String word) {
-    for (Release one : values()) {
-      if (one.word().equals(word)) {
-        return one;
-      }
-    }
-    return UNKNOWN;
+    return Stream.of(values()).filter(one -> one.word().equals(word)).findFirst().orElse(UNKNOWN);
   }
 }

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Finds the alive nodes that run Serf without serf-handler, so that queries need not wait for them.
@@ -115,13 +117,14 @@ public final class SerfOnlyNodes {
 
   /** Returns the nodes with a tag that only serf-handler sets. */
   public static Set<String> tagged(Catalog members) {
-    Set<String> names = new HashSet<>();
-    for (Node node : members.nodes()) {
-      if (KnownNodes.hasRecordTag(node) || hasPeerTag(node)) {
-        names.add(node.name());
-      }
-    }
-    return names;
+    return names(members, node -> KnownNodes.hasRecordTag(node) || hasPeerTag(node));
+  }
+
+  private static Set<String> names(Catalog members, Predicate<Node> filter) {
+    return members.nodes().stream()
+        .filter(filter)
+        .map(Node::name)
+        .collect(Collectors.toCollection(HashSet::new));
   }
 
   private static boolean hasPeerTag(Node node) {
@@ -190,13 +193,7 @@ public final class SerfOnlyNodes {
   }
 
   private static Set<String> withoutTag(Catalog members) {
-    Set<String> names = new HashSet<>();
-    for (Node node : members.nodes()) {
-      if (isWithoutTag(node)) {
-        names.add(node.name());
-      }
-    }
-    return names;
+    return names(members, SerfOnlyNodes::isWithoutTag);
   }
 
   private static boolean isWithoutTag(Node node) {

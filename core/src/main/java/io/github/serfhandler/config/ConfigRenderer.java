@@ -196,7 +196,7 @@ public final class ConfigRenderer implements Renderer {
     String deeper = indent + "  ";
     if (value instanceof JsonObject object) {
       for (Map.Entry<String, JsonValue> member : object.written().entrySet()) {
-        yamlText(member.getKey(), out.ascii(before));
+        PlainScalars.write(member.getKey(), out.ascii(before));
         yaml(
             member.getValue(),
             deeper,
@@ -210,7 +210,7 @@ public final class ConfigRenderer implements Renderer {
       }
     }
     if (value instanceof JsonText text) {
-      yamlText(text.asText(), out);
+      PlainScalars.write(text.asText(), out);
     } else if (!isBlock(value)) {
       out.ascii(value instanceof JsonNumber number ? yamlNumber(number) : value.compact());
     }
@@ -233,14 +233,6 @@ public final class ConfigRenderer implements Renderer {
   private static boolean isBlock(JsonValue value) {
     return (value instanceof JsonObject object && object.size() > 0)
         || (value instanceof JsonArray array && array.size() > 0);
-  }
-
-  private static void yamlText(String text, Utf8Buffer out) {
-    if (PlainScalars.isPlain(text)) {
-      out.ascii(text);
-    } else {
-      out.quotedForYaml(text);
-    }
   }
 
   /** Returns all scalar values by their full names. */

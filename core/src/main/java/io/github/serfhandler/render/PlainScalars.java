@@ -1,5 +1,6 @@
 package io.github.serfhandler.render;
 
+import io.github.serfhandler.util.Utf8Buffer;
 import java.util.List;
 
 /** Finds strings that need no quotes in YAML. Stateless. */
@@ -13,6 +14,15 @@ public final class PlainScalars {
   private static final int MAX_LENGTH = 128;
 
   private PlainScalars() {}
+
+  /** Writes a text as a YAML key or value, in quotes if it needs them. */
+  public static void write(String text, Utf8Buffer out) {
+    if (isPlain(text)) {
+      out.ascii(text);
+    } else {
+      out.quotedForYaml(text);
+    }
+  }
 
   /**
    * Returns whether the text needs no quotes as key or value: it starts with a letter, which no

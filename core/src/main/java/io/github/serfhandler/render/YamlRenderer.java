@@ -32,16 +32,16 @@ public final class YamlRenderer implements Renderer {
     }
     for (Map.Entry<String, SortedMap<String, List<Instance>>> product :
         snapshot.view().products().entrySet()) {
-      text(product.getKey(), out);
+      PlainScalars.write(product.getKey(), out);
       out.ascii(product.getValue().isEmpty() ? ": {}\n" : ":\n");
       for (Map.Entry<String, List<Instance>> service : product.getValue().entrySet()) {
-        text(service.getKey(), out.ascii("  "));
+        PlainScalars.write(service.getKey(), out.ascii("  "));
         out.ascii(":\n");
         for (Instance instance : service.getValue()) {
           out.ascii("  - addr: \"").address(instance.addr()).ascii('"');
           labels(instance.source().metadata().labels(), out);
           out.ascii("\n    name: ");
-          text(instance.node(), out);
+          PlainScalars.write(instance.node(), out);
           if (instance.port() > 0) {
             out.ascii("\n    port: ").number(instance.port());
           }
@@ -57,7 +57,7 @@ public final class YamlRenderer implements Renderer {
     }
     out.ascii(labels.tags().isEmpty() ? "" : "\n    labels:");
     for (String tag : labels.tags()) {
-      text(tag, out.ascii("\n    - "));
+      PlainScalars.write(tag, out.ascii("\n    - "));
     }
     out.ascii(labels.meta().isEmpty() ? "" : "\n    meta:");
     labels
@@ -65,16 +65,8 @@ public final class YamlRenderer implements Renderer {
         .forEach(
             (name, value) -> {
               boolean isLong = name.length() > MAX_PLAIN_KEY;
-              text(name, out.ascii(isLong ? "\n      ? " : "\n      "));
-              text(value, out.ascii(isLong ? "\n      : " : ": "));
+              PlainScalars.write(name, out.ascii(isLong ? "\n      ? " : "\n      "));
+              PlainScalars.write(value, out.ascii(isLong ? "\n      : " : ": "));
             });
-  }
-
-  private static void text(String text, Utf8Buffer out) {
-    if (PlainScalars.isPlain(text)) {
-      out.ascii(text);
-    } else {
-      out.quotedForYaml(text);
-    }
   }
 }

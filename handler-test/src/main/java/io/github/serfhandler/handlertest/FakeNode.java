@@ -172,12 +172,7 @@ final class FakeNode implements LocalNode {
 
   @Override
   public ProductSubscription subscription() {
-    List<String> products = new ArrayList<>();
-    for (String product : self().products()) {
-      if (NameRules.isLegal(product)) {
-        products.add(product);
-      }
-    }
+    List<String> products = self().products().stream().filter(NameRules::isLegal).toList();
     return ProductSubscription.of(products, observed);
   }
 

@@ -166,12 +166,7 @@ public final class PeerFetcher implements AutoCloseable {
   }
 
   private @Nullable Member member(String name) {
-    for (Member member : others) {
-      if (member.name().equals(name)) {
-        return member;
-      }
-    }
-    return null;
+    return others.stream().filter(member -> member.name().equals(name)).findFirst().orElse(null);
   }
 
   /** Returns the address of a member's peer port; null if it has none. */

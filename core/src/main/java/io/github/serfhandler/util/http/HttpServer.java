@@ -770,12 +770,8 @@ public final class HttpServer implements AutoCloseable {
     }
 
     private static boolean acceptsGzip(Request request) {
-      for (String encoding : request.getHeaders().getQualityCSV(HttpHeader.ACCEPT_ENCODING)) {
-        if (encoding.equalsIgnoreCase("gzip")) {
-          return true;
-        }
-      }
-      return false;
+      return request.getHeaders().getQualityCSV(HttpHeader.ACCEPT_ENCODING).stream()
+          .anyMatch("gzip"::equalsIgnoreCase);
     }
 
     private ServerResponse failed(Request request, @Nullable Throwable error) {
