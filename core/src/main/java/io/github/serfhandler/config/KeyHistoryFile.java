@@ -49,8 +49,6 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
    * values.
    */
   static final class BrokenException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     BrokenException(String reason) {
       super(reason, null, false, false);
     }
@@ -58,8 +56,6 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
 
   /** Thrown if a history file has a format that only later releases support. */
   static final class NewerFormatException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     NewerFormatException(long format) {
       super(
           "written by a newer version of serf-handler (format "

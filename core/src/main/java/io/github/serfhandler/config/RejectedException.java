@@ -6,8 +6,6 @@ package io.github.serfhandler.config;
  * one line and contains no configuration data other than product and key.
  */
 public final class RejectedException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   /** Creates an exception with the given reason. */
   public RejectedException(String reason) {
     // No stack trace, because any member of the cluster can trigger many of these exceptions.

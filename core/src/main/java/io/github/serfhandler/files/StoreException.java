@@ -16,8 +16,6 @@ import java.util.Locale;
 public final class StoreException extends RuntimeException {
   static final String CANNOT_WRITE = "cannot write";
 
-  private static final long serialVersionUID = 1;
-
   /**
    * Creates an exception that explains an I/O error.
    *

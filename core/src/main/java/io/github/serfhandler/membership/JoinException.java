@@ -2,8 +2,6 @@ package io.github.serfhandler.membership;
 
 /** A member did not accept a join token. The message is one line with the reason and the remedy. */
 public final class JoinException extends Exception {
-  private static final long serialVersionUID = 1L;
-
   private final boolean isTemporary;
 
   JoinException(String message, boolean isTemporary) {

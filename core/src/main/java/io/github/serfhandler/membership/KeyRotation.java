@@ -39,8 +39,6 @@ public final class KeyRotation {
 
   /** A rotation has stopped. The message is one line with the reason and the remedy. */
   public static final class IncompleteException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     IncompleteException(String message) {
       super(message);
     }

@@ -5,8 +5,6 @@ package io.github.serfhandler.render;
  * arrived on this node. The key's name may also be wrong.
  */
 public final class MissingInputException extends RenderException {
-  private static final long serialVersionUID = 1L;
-
   public MissingInputException(String message) {
     super(message);
   }

@@ -263,8 +263,6 @@ final class Functions extends AbstractExtension {
    * is defined} handle it.
    */
   static final class MissingConfigException extends AttributeNotFoundException {
-    private static final long serialVersionUID = 1L;
-
     MissingConfigException(String name, List<String> known, int line, String file) {
       super(
           null,

@@ -21,8 +21,6 @@ public record BlockingHttpClient(int maxBodyBytes, Duration timeout) {
 
   /** A response that has another status than 200 or is not HTTP. The message is its beginning. */
   public static final class StatusException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     /** Whether the status is 403. */
     public final boolean isForbidden;
 

@@ -23,8 +23,6 @@ public final class TextDecoder {
 
   /** Thrown when a file is not valid text in a supported encoding. */
   public static final class EncodingException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     private final int line;
 
     private EncodingException(int line, String reason) {

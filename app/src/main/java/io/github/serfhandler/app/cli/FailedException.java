@@ -6,8 +6,6 @@ import java.util.Locale;
 
 /** A command failed. The message is one line with the reason and how to fix it. */
 public class FailedException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   public FailedException(String message) {
     super(message);
   }

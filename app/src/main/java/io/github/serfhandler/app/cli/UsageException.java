@@ -5,8 +5,6 @@ package io.github.serfhandler.app.cli;
  * prints it appends a reference to the help.
  */
 public final class UsageException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   public UsageException(String message) {
     super(message);
   }

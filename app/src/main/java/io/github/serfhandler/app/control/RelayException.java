@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The daemon does not relay a request of a {@link RelayClient}. */
 public final class RelayException extends SerfException {
-  private static final long serialVersionUID = 1L;
-
   private final boolean isTemporary;
 
   RelayException(String message, boolean isTemporary, @Nullable Throwable cause) {

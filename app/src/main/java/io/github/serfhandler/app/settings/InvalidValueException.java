@@ -10,8 +10,6 @@ import java.util.List;
  * "30" is not a duration; use, for example, 30s}.
  */
 public final class InvalidValueException extends IllegalArgumentException {
-  private static final long serialVersionUID = 1L;
-
   private final List<LineError> problems;
 
   /**

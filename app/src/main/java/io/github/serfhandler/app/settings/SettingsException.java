@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
  * did you mean rpc.addr?}. Retrying does not help.
  */
 public final class SettingsException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final List<String> problems;
 
   /** The valid remainder of the settings; not serialized. */

@@ -49,7 +49,6 @@ public final class SmallFile {
 
   /** The file cannot be used; {@link #reason} says why, without naming the file. */
   static final class UnusableException extends IllegalArgumentException {
-    private static final long serialVersionUID = 1;
     final String reason;
 
     private UnusableException(Path path, String line, String reason) {

@@ -43,9 +43,7 @@ public final class LineDiff {
     }
   }
 
-  private static final class TooDifferentException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-  }
+  private static final class TooDifferentException extends RuntimeException {}
 
   private static final class SearchLimit implements DiffAlgorithmListener {
     @Override

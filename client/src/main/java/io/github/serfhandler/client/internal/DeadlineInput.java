@@ -88,7 +88,5 @@ final class DeadlineInput extends InputStream {
   }
 
   /** The reading thread was interrupted; its flag is still set. */
-  static final class InterruptedReadException extends IOException {
-    private static final long serialVersionUID = 1L;
-  }
+  static final class InterruptedReadException extends IOException {}
 }

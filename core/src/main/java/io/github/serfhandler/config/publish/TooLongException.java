@@ -5,8 +5,6 @@ package io.github.serfhandler.config.publish;
  * it. Nothing was sent; a retry does not help. The message is one line with the sizes and the fix.
  */
 public final class TooLongException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   public TooLongException(String message) {
     super(message);
   }

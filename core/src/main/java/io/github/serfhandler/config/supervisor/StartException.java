@@ -5,8 +5,6 @@ package io.github.serfhandler.config.supervisor;
  * variables.
  */
 public final class StartException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final boolean isMissing;
 
   StartException(String program, String reason, boolean isMissing) {

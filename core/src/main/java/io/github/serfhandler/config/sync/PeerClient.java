@@ -221,8 +221,6 @@ public final class PeerClient {
 
   /** Thrown if the peer has a different secret or does not support this format. */
   private static final class ForbiddenException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     ForbiddenException() {
       super("request rejected; configure the same peer secret on both nodes");
     }

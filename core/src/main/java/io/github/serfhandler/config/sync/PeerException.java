@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
  * with the reason and never contains a secret. Retrying is safe.
  */
 public final class PeerException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   PeerException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
  * one line.
  */
 public final class SchemaException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   SchemaException(Path file, String problem, @Nullable Throwable cause) {
     super("schema " + file + ": " + problem, cause);
   }

@@ -174,8 +174,6 @@ final class SchemaLimits {
    * interrupted.
    */
   static final class LimitException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     final String reason;
     final @Nullable String pointer;
 

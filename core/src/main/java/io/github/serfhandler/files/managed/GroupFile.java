@@ -86,8 +86,6 @@ final class GroupFile extends ManagedFile {
 
   /** Thrown when the check command rejects a new file. */
   private static final class RejectedFileException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     private final transient List<String> output;
 
     RejectedFileException(String message, List<String> output) {

@@ -109,8 +109,6 @@ public final class CheckRunner implements Closeable {
 
   private final Map<String, List<InetAddress>> knownNames =
       new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, List<InetAddress>> eldest) {
           return size() > MAX_KNOWN_NAMES;
@@ -140,8 +138,6 @@ public final class CheckRunner implements Closeable {
   private static ThreadPoolExecutor threads(String name, int max) {
     LinkedTransferQueue<Runnable> queue =
         new LinkedTransferQueue<>() {
-          private static final long serialVersionUID = 1;
-
           @Override
           public boolean offer(Runnable task) {
             return tryTransfer(task);

@@ -5,8 +5,6 @@ package io.github.serfhandler.service.definition;
  * remedy.
  */
 public final class NotAllowedException extends IllegalArgumentException {
-  private static final long serialVersionUID = 1L;
-
   public NotAllowedException(String message) {
     super(message);
   }

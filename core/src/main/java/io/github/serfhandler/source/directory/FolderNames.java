@@ -32,9 +32,7 @@ final class FolderNames {
   private static final long MAX_AGE = TimeUnit.MINUTES.toNanos(1);
 
   /** Thrown when a directory has more matching files than allowed. */
-  static final class TooManyException extends IOException {
-    private static final long serialVersionUID = 1L;
-  }
+  static final class TooManyException extends IOException {}
 
   /**
    * The cached listing of a directory.

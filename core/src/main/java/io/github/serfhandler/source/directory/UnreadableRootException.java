@@ -5,8 +5,6 @@ import java.nio.file.Path;
 
 /** The root of a directory source cannot be read. */
 public final class UnreadableRootException extends SourceException {
-  private static final long serialVersionUID = 1L;
-
   private final String reason;
 
   UnreadableRootException(Path root, String reason) {

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * etcd and Java. Each message states the request, the server, the problem and how to fix it.
  */
 final class EtcdException extends SourceException {
-  private static final long serialVersionUID = 1L;
-
   /** How the caller can recover. */
   enum Kind {
     /** Try another server. */

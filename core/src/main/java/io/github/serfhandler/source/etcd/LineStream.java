@@ -23,9 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
   /** Thrown when a line exceeds the maximum length. */
-  static final class LineTooLongException extends IOException {
-    private static final long serialVersionUID = 1L;
-  }
+  static final class LineTooLongException extends IOException {}
 
   /** Number of buffered bytes at which no more data is requested. */
   static final int MAX_WAITING = 256 * 1024;

@@ -44,8 +44,6 @@ public final class LegacyFeed implements SourceFeed {
   }
 
   private static final class EndOfListing extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     EndOfListing() {
       super("the listing has ended", null, false, false);
     }

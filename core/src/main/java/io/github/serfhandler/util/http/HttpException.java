@@ -2,8 +2,6 @@ package io.github.serfhandler.util.http;
 
 /** Thrown to reject a request with an HTTP status and a one-line message. */
 public final class HttpException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final int status;
 
   /**

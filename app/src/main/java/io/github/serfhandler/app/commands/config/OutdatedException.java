@@ -8,8 +8,6 @@ import io.github.serfhandler.config.Version;
  * from.
  */
 final class OutdatedException extends FailedException {
-  private static final long serialVersionUID = 1L;
-
   private final String newest;
 
   OutdatedException(String message, Version newest) {

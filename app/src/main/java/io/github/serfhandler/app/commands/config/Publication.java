@@ -109,8 +109,6 @@ public final class Publication {
 
   /** Thrown when an update was published but some nodes have not confirmed it. */
   public static final class UnconfirmedException extends FailedException {
-    private static final long serialVersionUID = 1L;
-
     UnconfirmedException(String message) {
       super(message);
     }

@@ -356,8 +356,6 @@ public final class MsgpackReader {
    * address.
    */
   public static final class MalformedException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     public MalformedException(String message) {
       super(message);
     }
