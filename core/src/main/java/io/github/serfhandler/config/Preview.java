@@ -32,7 +32,7 @@ public record Preview(String rejection, String effects) {
   /**
    * Parses a response.
    *
-   * @throws JsonException if it is invalid
+   * @throws io.github.serfhandler.json.JsonException if it is invalid
    */
   public static Preview parse(byte[] payload) {
     JsonValue answer = JsonValue.parseMessage(payload);

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Callers only add to a bounded queue. The task {@code history} describes the changes and writes
  * them, so a slow or full disk delays nothing else. It syncs the file a second later, when a
  * failover is over. Every 10 s it sets the file's time, from which the next daemon learns when this
- * one crashed. It syncs that change too, so that {@link DiskAccess} notices a stalled disk on an
+ * one crashed. It syncs that change too, so that {@code DiskAccess} notices a stalled disk on an
  * idle node.
  */
 public final class History implements AutoCloseable {

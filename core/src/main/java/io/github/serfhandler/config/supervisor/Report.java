@@ -24,7 +24,7 @@ import java.util.TreeMap;
  */
 record Report(
     String program, Map<String, Long> versions, String reason, boolean isFailure, boolean isOom) {
-  /** The directory of the reports, in {@link StateFile#FOLDER}. */
+  /** The directory of the reports, in {@link io.github.serfhandler.files.StateFile#FOLDER}. */
   static final String FOLDER = "run";
 
   static final int MAX_BYTES = 64 * 1024;
