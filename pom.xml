@@ -46,6 +46,8 @@
     <!-- ./test runs the tests of the libraries in a second Maven process, beside those of app and handler-test. -->
     <skip.library.tests>false</skip.library.tests>
     <maven.test.skip>${skip.library.tests}</maven.test.skip>
+    <!-- The integration tests (*IT) start servers. The profile "integration" runs them. -->
+    <skipITs>true</skipITs>
     <!-- JUnit tag expressions that select the tests of a tier; see ./test. An empty one selects all tests. -->
     <unit.tags/>
     <integration.tags/>
@@ -429,6 +431,19 @@
       </activation>
       <properties>
         <googlejavaformat.version>1.30.0</googlejavaformat.version>
+      </properties>
+    </profile>
+    <!-- Runs the integration tests. scripts/testing.sh sets the variable for ./test and ./faults. -->
+    <profile>
+      <id>integration</id>
+      <activation>
+        <property>
+          <name>env.INTEGRATION_TESTS</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>false</skipITs>
       </properties>
     </profile>
     <!-- ./package release takes the sources and the Javadoc without installing them. -->

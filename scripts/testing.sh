@@ -4,6 +4,8 @@
 # Debian installs haproxy and nginx there, but it is not on every user's path.
 export PATH="$PATH:/usr/sbin"
 unset JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS _JAVA_OPTIONS
+# Activates the profile "integration" of pom.xml. Without it, Maven runs only the unit tests.
+export INTEGRATION_TESTS=true
 
 # test_forks N: prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise N per core.
 # A class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.client.LogStream.LogLevel;
 import io.github.serfhandler.testkit.FakeAgent;
+import io.github.serfhandler.testkit.Installed;
 import io.github.serfhandler.testkit.Records;
 import io.github.serfhandler.testkit.Request;
 import java.io.BufferedReader;
@@ -56,6 +57,7 @@ class AuthFakeAgentTest {
   @Test
   void doesNotSendTheKeyToAnotherUsersProgram() throws Exception {
     assumeTrue((int) Files.getAttribute(Path.of("/proc/self"), "unix:uid") == 0, "needs root");
+    Installed.assume("/usr/bin/python3");
     // This listener accepts any handshake, then prints the next data that it receives.
     String listener =
         """

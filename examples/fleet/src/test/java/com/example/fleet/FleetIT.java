@@ -3,6 +3,7 @@ package com.example.fleet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.testkit.Installed;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -40,6 +42,11 @@ class FleetIT {
   @TempDir Path temp;
 
   private final List<Process> residents = new ArrayList<>();
+
+  @BeforeEach
+  void needsSerf() {
+    Installed.assume("serf");
+  }
 
   @AfterEach
   void endsWhatItStarted() throws InterruptedException {

@@ -21,7 +21,7 @@ import javax.net.ssl.TrustManagerFactory;
 public record Certificates(Path folder) {
 
   /**
-   * Creates the certificates.
+   * Creates the certificates, or skips the current test if {@code openssl} is not installed.
    *
    * @param folder an existing folder
    * @param host the server's IP address
@@ -29,6 +29,7 @@ public record Certificates(Path folder) {
    *     curve
    */
   public static Certificates make(Path folder, String host, String... key) {
+    Installed.assume("openssl");
     Certificates made = new Certificates(folder);
     made.make("ca", List.of(key), List.of());
     List<String> signed = new ArrayList<>(List.of("-CA", made.ca().toString()));
@@ -83,8 +84,7 @@ public record Certificates(Path folder) {
   }
 
   private void make(String name, List<String> key, List<String> more) {
-    List<String> argv = new ArrayList<>();
-    argv.add(ShortCommand.find("openssl", "apt-get install -y openssl").toString());
+    List<String> argv = new ArrayList<>(List.of("openssl"));
     argv.addAll(List.of("req", "-x509", "-nodes", "-days", "1", "-subj", "/CN=" + name));
     argv.addAll(List.of("-keyout", folder.resolve(name + ".key").toString()));
     argv.addAll(List.of("-out", folder.resolve(name + ".pem").toString(), "-newkey"));

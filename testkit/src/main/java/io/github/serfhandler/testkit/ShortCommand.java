@@ -1,6 +1,5 @@
 package io.github.serfhandler.testkit;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -20,17 +19,9 @@ final class ShortCommand {
 
   /** Returns the path of a program, or fails with a message that explains how to install it. */
   static Path find(String program, String install) {
-    for (String folder : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-      Path path = Path.of(folder, program);
-      if (!folder.isEmpty() && Files.isExecutable(path) && Files.isRegularFile(path)) {
-        return path;
-      }
-    }
-    throw new IllegalStateException(
-        "these tests run the real "
-            + program
-            + ", which is not on the PATH; install it: "
-            + install);
+    String missing = "these tests run the real " + program + ", which is not on the PATH";
+    return Installed.find(program)
+        .orElseThrow(() -> new IllegalStateException(missing + "; install it: " + install));
   }
 
   static String run(List<String> argv) {

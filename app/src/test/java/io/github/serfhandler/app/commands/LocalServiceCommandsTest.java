@@ -19,6 +19,7 @@ import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
+import io.github.serfhandler.testkit.Installed;
 import io.github.serfhandler.testkit.Records;
 import io.github.serfhandler.util.TimedExchange;
 import io.github.serfhandler.util.http.HttpServer;
@@ -245,6 +246,7 @@ class LocalServiceCommandsTest {
   @Test
   void theTokenDoesNotLetAnotherUserGiveCommandsAtTheSocket() throws Exception {
     assumeTrue(Files.getAttribute(conf, "unix:uid").equals(0), "run as root");
+    Installed.assume("curl");
     Path unused = Files.setPosixFilePermissions(conf, PosixFilePermissions.fromString("rwxr-xr-x"));
     try (HttpServer server = socket(registered(conf))) {
       List<String> words = new ArrayList<>(List.of("setpriv", "--reuid=54321", "curl", "-si"));

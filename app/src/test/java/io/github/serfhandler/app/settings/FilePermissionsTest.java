@@ -3,6 +3,7 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.testkit.Installed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ class FilePermissionsTest {
   }
 
   private void setAccessList(int rights) throws IOException, InterruptedException {
+    Installed.assume("python3");
     Process python =
         new ProcessBuilder("python3", "-c", SET_ACCESS_LIST, file.toString(), "" + rights)
             .inheritIO()
