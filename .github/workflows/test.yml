@@ -1,4 +1,4 @@
-# Runs all tests for each change, and makes the release of a tag such as v1.0.0.
+# Runs all tests for each change. For a tag such as v1.0.0, also makes the release and publishes the manual.
 name: test
 on:
   push:
@@ -7,6 +7,10 @@ on:
   pull_request:
 permissions:
   contents: read
+# A newer commit cancels the run of its branch or pull request. Each run for a tag has a group of its own.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref_type == 'tag' && github.run_id || github.ref }}
+  cancel-in-progress: true
 
 jobs:
   test:
@@ -23,16 +27,39 @@ jobs:
       # Some tests start a systemd, or have a network of their own.
       options: --privileged
     steps:
-      - run: apt-get update && apt-get install -y ca-certificates git
+      - run: apt-get update && apt-get install -y ca-certificates git zstd
       - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Builds the included Serf. The action caches Go's modules and compiled packages.
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: packaging/serf/go.mod
+          cache-dependency-path: packaging/serf/go.sum
+      # The cache of setup-java would be empty: in a container, $HOME is not the home directory that Java uses.
+      - uses: actions/cache@v4
+        with:
+          path: /root/.m2/repository
+          key: maven-${{ matrix.java }}-${{ hashFiles('pom.xml', '*/pom.xml', 'examples/fleet/pom.xml') }}
+          restore-keys: maven-${{ matrix.java }}-
       - run: SERF_HANDLER_JAVA_HOME=$JAVA_HOME .ci/run
+        # Shorter than the job's, so that the logs of a test that hangs are uploaded too.
+        timeout-minutes: 80
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-debian-${{ matrix.debian }}-java-${{ matrix.java }}-attempt-${{ github.run_attempt }}
+          path: |
+            target/test
+            app/target/build.log
+            */target/*-reports
+            examples/fleet/target/*-reports
+          retention-days: 14
 
-  # Without the key: Maven runs the code of plugins.
+  # Without the key: Maven runs the code of plugins. Without caches: a release uses nothing that another run wrote.
   build:
     if: startsWith(github.ref, 'refs/tags/v')
     needs: test
@@ -44,6 +71,10 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: The tag has the version of pom.xml
         run: grep -q "^  <version>${GITHUB_REF_NAME#v}</version>" pom.xml
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: packaging/serf/go.mod
+          cache: false
       - run: ./package release build
       - uses: actions/upload-artifact@v4
         with:
@@ -76,3 +107,37 @@ jobs:
             --notes "[What is new]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)" {} +
         env:
           GH_TOKEN: ${{ github.token }}
+
+  # The site describes the latest release, so a pre-release does not replace it.
+  site:
+    if: ${{ !contains(github.ref_name, '-') }}
+    needs: release
+    runs-on: ubuntu-latest
+    container: debian:13
+    permissions:
+      contents: read
+      pages: read
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates git
+      - uses: actions/checkout@v4
+      - id: pages
+        uses: actions/configure-pages@v5
+      - run: scripts/site
+        env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: target/site
+
+  publish-site:
+    needs: site
+    runs-on: ubuntu-latest
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - id: deployment
+        uses: actions/deploy-pages@v4
