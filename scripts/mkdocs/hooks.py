@@ -29,8 +29,11 @@ VERSION = POM.findtext("{*}version")
 # The site of a release links to the files of that release.
 REVISION = "HEAD" if VERSION.endswith("-SNAPSHOT") else f"v{VERSION}"
 
-# A table row that begins with a name such as guard.hold or node_failed, and perhaps with an anchor.
-DEFINITION = re.compile(r'<tr>(\s*<td>(?:<a id="([^"]+)"></a>)?<code>([a-z]\w*[._][\w.-]+)</code></td>(.*?)</tr>)', re.S)
+# A table row that begins with a name such as guard.hold or node_failed. Its first cell may also have an anchor and,
+# on a second line, the option of a setting.
+DEFINITION = re.compile(
+    r'<tr>(\s*<td>(?:<a id="([^"]+)"></a>)?<code>([a-z]\w*[._][\w.-]+)</code>(<br>.*?)?</td>(.*?)</tr>)', re.S
+)
 
 # A warning fails the build.
 log = logging.getLogger("mkdocs.hooks")
@@ -68,6 +71,10 @@ def on_post_build(config):
     path = pathlib.Path(config["site_dir"], "search", "search_index.json")
     index = json.loads(path.read_bytes())
     index["docs"] += definitions
+    for entry in index["docs"]:
+        # Most readers want the page for operators, not the design decision. Material 8 ignores this.
+        if entry["location"].startswith("adr/"):
+            entry["boost"] = 0.3
     path.write_text(json.dumps(index))
 
 
@@ -167,14 +174,16 @@ def add_definitions(content, page):
     anchors = set(re.findall(r' id="([^"]+)"', content))
 
     def add_definition(row):
-        rest, anchor, name, description = row.groups()
+        rest, anchor, name, option, description = row.groups()
         if not anchor and name in anchors:
             return row[0]
         anchors.add(name)
         text = " ".join(text_of(description.replace("<br>", " ")).split())
         # Material 9 reads the index as HTML.
         text = text.replace("<", "").replace(">", "")
-        definitions.append({"location": f"{page.url}#{anchor or name}", "title": name, "text": text})
+        names = f"{name} {text_of(option or '')}".strip()
+        # With a higher boost, the setting dns.bridge would rank above the page on DNS in a search for "dns".
+        definitions.append({"location": f"{page.url}#{anchor or name}", "title": names, "text": text, "boost": 2})
         return row[0] if anchor else f'<tr id="{name}">{rest}'
 
     return DEFINITION.sub(add_definition, content)
