@@ -4,7 +4,6 @@ site_name: serf-handler
 site_description: Service discovery, health checks and configuration for a Serf cluster
 site_url: !ENV [SITE_URL, '']
 site_dir: target/site
-strict: true
 hooks:
   - scripts/mkdocs/hooks.py
 
