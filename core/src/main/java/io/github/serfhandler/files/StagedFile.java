@@ -185,6 +185,11 @@ public final class StagedFile implements AutoCloseable {
 
   private FileChannel createOnce(PrivateDirectory own, boolean copies) throws IOException {
     if (copies && copyOldFile(own)) {
+      if (!Files.isWritable(temp)) {
+        // The copy of a read-only file is read-only too. setAccess restores the mode.
+        int mode = FileStat.read(temp, LinkOption.NOFOLLOW_LINKS).permissions();
+        Files.setAttribute(temp, "unix:mode", mode | 0200, LinkOption.NOFOLLOW_LINKS);
+      }
       Path unused = Files.setLastModifiedTime(temp, FileTime.from(Instant.now()));
     } else {
       boolean isPrivate =
