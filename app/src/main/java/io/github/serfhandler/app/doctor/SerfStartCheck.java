@@ -41,7 +41,11 @@ public final class SerfStartCheck {
   private static final int LOG_LINES = 100;
   private static final int LOG_BYTES = 64 * 1024;
   static final List<String> SHOW =
-      List.of("systemctl", "show", "--property=LoadState,ActiveState,ExecStart,MainPID", "serf.service");
+      List.of(
+          "systemctl",
+          "show",
+          "--property=LoadState,ActiveState,ExecStart,MainPID",
+          "serf.service");
   private static final List<String> JOURNAL =
       List.of(
           "journalctl",
@@ -52,8 +56,7 @@ public final class SerfStartCheck {
           "_SYSTEMD_UNIT=serf.service");
 
   /** Matches the program in the output of systemctl, and in the unit that init and join write. */
-  static final Pattern PROGRAM =
-      Pattern.compile("ExecStart=(?:\\{ path=|\")(/.+?)(?: ;|\")");
+  static final Pattern PROGRAM = Pattern.compile("ExecStart=(?:\\{ path=|\")(/.+?)(?: ;|\")");
 
   /** Matches a socket that listens on the gossip port, in the tables of {@code /proc/net}. */
   private static final Pattern LISTENER =
@@ -153,7 +156,8 @@ public final class SerfStartCheck {
 
   private Optional<Problem> program(List<String> unit) {
     // Without D-Bus, only root can query systemd.
-    Matcher program = PROGRAM.matcher(unit.isEmpty() ? read(NodeFiles.SERF_UNIT_FILE) : String.join("\n", unit));
+    Matcher program =
+        PROGRAM.matcher(unit.isEmpty() ? read(NodeFiles.SERF_UNIT_FILE) : String.join("\n", unit));
     return program.find() && Files.notExists(machine.path(program.group(1)))
         ? Optional.of(
             SerfLog.problem(

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 
 /**
  * Updates the files of a Serf agent that {@code init} or {@code join} has set up, for the agent's
- * next start: the machine's current address, and the unit and the Serf of this release. Since the daemon starts
- * next, its access to Docker is updated too. Stateless.
+ * next start: the machine's current address, and the unit and the Serf of this release. Since the
+ * daemon starts next, its access to Docker is updated too. Stateless.
  *
  * <p>All other content of the files is kept. If the operator has set an address in Serf's
  * configuration by hand, that address is kept too.

@@ -2,9 +2,9 @@ package io.github.serfhandler.app.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.system.ConfDir;
 import java.io.IOException;
 import java.io.UncheckedIOException;
