@@ -61,7 +61,8 @@ if [ "$1" = 0 ]; then
   [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now serf-handler.service || :
   # Else serf-handler status on other nodes would go on missing it here.
   /usr/libexec/serf-handler/scripts/local-serf tags -set serf_handler=removed -delete config_peer >/dev/null 2>&1 || :
-  units=$(grep -ls '^Exec.*serf-handler ' /etc/systemd/system/*.service /etc/systemd/system/*.d/*.conf | paste -sd ' ')
+  # systemd ignores the failure of a command that begins with "-".
+  units=$(grep -Els '^Exec[A-Za-z]*=([^-].*)?serf-handler ' /etc/systemd/system/*.service /etc/systemd/system/*.d/*.conf | paste -sd ' ')
   [ -z "$units" ] || echo "serf-handler: remove its commands from these units, which fail without it at their next start: $units" >&2
   rm -rf /var/cache/serf-handler/*
   # See keep-serf. The Serf agent outlasts the package.

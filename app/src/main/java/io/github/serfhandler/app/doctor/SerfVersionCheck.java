@@ -49,7 +49,7 @@ final class SerfVersionCheck {
     List<String> unit = programs.apply(SerfStartCheck.SHOW);
     Matcher started = SerfStartCheck.PROGRAM.matcher(String.join("\n", unit));
     if (written.isEmpty() || (started.find() && !written.get().equals(started.group(1)))) {
-      found.ok(SUBJECT, "not checked; you manage the Serf program of this machine");
+      found.ok(SUBJECT, "not checked; init or join has not chosen the Serf program here");
       return;
     }
     String process =

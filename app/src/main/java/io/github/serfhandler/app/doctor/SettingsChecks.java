@@ -10,6 +10,7 @@ import io.github.serfhandler.app.settings.legacy.FormerNames;
 import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.validation.SettingsReview;
 import io.github.serfhandler.app.settings.validation.UnknownVariables;
+import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.config.PublicKey;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,12 +33,12 @@ final class SettingsChecks {
   private SettingsChecks() {}
 
   static void run(Settings settings, Map<String, String> environment, Findings found) {
-    settings
-        .problems()
-        .forEach(
-            problem ->
-                found.fail(
-                    "settings", problem, "serf-handler does not start until this is corrected"));
+    // Other users cannot read the keys of init or join, but the service can.
+    String remedy =
+        FilePermissions.isRoot() || !NodeAddress.isManaged(settings)
+            ? "serf-handler does not start until this is corrected"
+            : "change nothing before you have run: sudo serf-handler doctor";
+    settings.problems().forEach(problem -> found.fail("settings", problem, remedy));
     boolean isDefault = true;
     for (Setting<?> setting : SettingsTable.ALL) {
       Origin origin = settings.origin(setting);

@@ -38,13 +38,13 @@ class SerfVersionCheckTest {
   @Test
   void acceptsTheProgramOfADropIn() throws IOException {
     started = "/opt/serf";
-    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; you manage");
+    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; init or");
   }
 
   @Test
   void acceptsAnAgentThatInitDidNotSetUp() throws IOException {
     Files.delete(machine().path(NodeFiles.SERF_UNIT_FILE));
-    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; you manage");
+    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; init or");
   }
 
   @Test
