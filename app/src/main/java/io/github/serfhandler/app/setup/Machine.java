@@ -136,6 +136,14 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     return programs.run(List.of(serviceManager(), "is-enabled", unit)).output().contains("enabled");
   }
 
+  /** Clears the state "failed", which Serf has after it was stopped without leaving. */
+  void resetFailed(String unit) throws InterruptedException {
+    if (!isContainer()) {
+      // The command fails if the unit has stopped cleanly and is no longer loaded.
+      ProgramResult unused = programs.run(List.of("systemctl", "reset-failed", unit));
+    }
+  }
+
   /** Returns how often systemd has restarted a unit because its process had exited. */
   int restarts(String unit) throws InterruptedException {
     List<String> argv = List.of(serviceManager(), "show", "--property=NRestarts", "--value", unit);

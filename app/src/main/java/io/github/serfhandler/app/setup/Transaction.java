@@ -325,6 +325,7 @@ public final class Transaction {
         (unit, before) -> {
           if (!before.isActive) {
             steps.add(() -> machine.systemctl("stop", unit));
+            steps.add(() -> machine.resetFailed(unit));
           }
           if (!before.isEnabled) {
             steps.add(() -> machine.systemctl("disable", unit));
