@@ -10,13 +10,16 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Serves the dashboard's files with data supplied by a test, so that a state that a real cluster
  * needs minutes to reach is available immediately. Thread-safe.
  */
 final class CannedDashboard implements AutoCloseable {
+  private static final int POLL_SECONDS = 2;
   private static final Map<String, String> TYPES =
       Map.of(
           "html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
@@ -40,7 +43,9 @@ final class CannedDashboard implements AutoCloseable {
   private void answer(HttpExchange exchange) throws IOException {
     String path = exchange.getRequestURI().getPath().substring(1);
     if (path.equals("data/state") && !exchange.getRequestURI().getQuery().contains("index=0")) {
-      return; // The request is a long poll for a change, so it gets no response.
+      CompletableFuture.delayedExecutor(POLL_SECONDS, TimeUnit.SECONDS)
+          .execute(() -> endPoll(exchange));
+      return;
     }
     byte[] body;
     if (path.startsWith("data/")) {
@@ -55,6 +60,16 @@ final class CannedDashboard implements AutoCloseable {
     exchange.sendResponseHeaders(200, body.length);
     exchange.getResponseBody().write(body);
     exchange.close();
+  }
+
+  /** Ends a long poll without a change. Otherwise, the page would report a daemon that hangs. */
+  private static void endPoll(HttpExchange exchange) {
+    try (exchange) {
+      exchange.sendResponseHeaders(200, 0);
+      exchange.getResponseBody().write("{\"index\": 1}".getBytes(UTF_8));
+    } catch (IOException e) {
+      // The browser has left the page.
+    }
   }
 
   /** Returns the address of the page. */
