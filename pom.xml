@@ -43,9 +43,11 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The build directory. The static analysis of ./test uses another one. -->
     <target>target</target>
-    <!-- ./test runs the tests of the libraries in a second Maven process, beside those of app and handler-test. -->
-    <skip.library.tests>false</skip.library.tests>
-    <maven.test.skip>${skip.library.tests}</maven.test.skip>
+    <!-- ./test tests the libraries in one Maven process, and app and handler-test in another. That one must not
+         compile the libraries: if it reads the compiler's state while the first writes it, it deletes their classes. -->
+    <skip.libraries>false</skip.libraries>
+    <maven.main.skip>${skip.libraries}</maven.main.skip>
+    <maven.test.skip>${skip.libraries}</maven.test.skip>
     <!-- The integration tests (*IT) start servers. The profile "integration" runs them. -->
     <skipITs>true</skipITs>
     <!-- JUnit tag expressions that select the tests of a tier; see ./test. An empty one selects all tests. -->

@@ -14,7 +14,8 @@
   <description>The command line: settings, composition, packaging</description>
 
   <properties>
-    <!-- Not affected by skip.library.tests. -->
+    <!-- Not affected by skip.libraries. -->
+    <maven.main.skip>false</maven.main.skip>
     <maven.test.skip>false</maven.test.skip>
   </properties>
 

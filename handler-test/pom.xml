@@ -14,7 +14,8 @@
   <description>A node for the tests of handlers: events in, what was called, answered and logged out</description>
 
   <properties>
-    <!-- Not affected by skip.library.tests. -->
+    <!-- Not affected by skip.libraries. -->
+    <maven.main.skip>false</maven.main.skip>
     <maven.test.skip>false</maven.test.skip>
   </properties>
 

@@ -246,7 +246,7 @@ class RequestGateTest {
   /**
    * Updates follow each other for a day. The shared error rate jumps every 100 s, from 0 to 70 %.
    */
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(ints = {3, 30, 3000})
   void neitherEjectsNorRollsBackEqualInstancesForADay(int rate) throws Exception {

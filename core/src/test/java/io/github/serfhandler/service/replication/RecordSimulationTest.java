@@ -49,7 +49,7 @@ class RecordSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  @Tag("slow")
+  @Tag("long")
   void allShowWhatEachNodeRuns(long seed) {
     cluster = new RecordCluster(NODES, seed);
     random = cluster.random;
