@@ -224,9 +224,13 @@ public final class Transaction {
     control("reload", unit);
   }
 
+  /** Stops a unit, and does not leave it in the state "failed". */
   public void stop(String unit) throws IOException, InterruptedException {
     if (machine.isActive(unit)) {
       control("stop", unit);
+    }
+    if (!isDryRun) {
+      machine.resetFailed(unit);
     }
   }
 

@@ -78,6 +78,17 @@ class TransactionTest {
   }
 
   @Test
+  void leavesNoStoppedUnitFailed() throws Exception {
+    states.add("active");
+    run(true, transaction -> transaction.stop("a"));
+    assertThat(calls).isEmpty();
+    run(false, transaction -> transaction.stop("a"));
+    assertThat(calls).containsExactly("stop", "reset-failed");
+    assertThat(run(false, transaction -> transaction.stop("a"))).isFalse();
+    assertThat(calls).as("a unit that had failed before").containsExactly("reset-failed");
+  }
+
+  @Test
   void aDryRunShowsEverythingButSecrets() throws Exception {
     assertThat(run(true, TransactionTest::install)).isTrue();
     assertThat(output).contains("would write /etc/a/key", "    +new", "would start a.service");
