@@ -256,7 +256,7 @@ class HaproxySetupIT {
           };
       case "is-active" -> active.contains(unit) ? "active" : "inactive";
       case "is-enabled" -> "enabled";
-      case "daemon-reload", "enable" -> "";
+      case "daemon-reload", "enable", "reset-failed" -> "";
       default -> {
         control(argv.get(1), unit);
         yield "";
