@@ -43,8 +43,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The build directory. The static analysis of ./test uses another one. -->
     <target>target</target>
-    <!-- ./test tests the libraries in one Maven process, and app and handler-test in another. That one must not
-         compile the libraries: if it reads the compiler's state while the first writes it, it deletes their classes. -->
+    <!-- ./test tests the libraries in one Maven process, and app and handler-test in a second. The second must
+         not compile the libraries: if both update the compiler's state at once, one deletes the classes that the other uses. -->
     <skip.libraries>false</skip.libraries>
     <maven.main.skip>${skip.libraries}</maven.main.skip>
     <maven.test.skip>${skip.libraries}</maven.test.skip>
@@ -321,7 +321,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
-          <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the processor time. -->
+          <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the CPU time. -->
           <argLine>-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UseTransparentHugePages</argLine>
           <environmentVariables>
             <!-- The same file names and error texts on every machine. -->
