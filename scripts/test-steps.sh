@@ -48,9 +48,8 @@ maven() {
   export MAVEN_OPTS="-Xms768m -Xmn512m -Xmx2g -XX:+UseTransparentHugePages ${MAVEN_OPTS:-}"
   {
     code=0
-    # A shell makes background programs ignore SIGINT, and nohup SIGHUP, but some tests send these signals.
     # shellcheck disable=SC2086 # The options are a list of words.
-    env --default-signal=INT,HUP mvn -B -ntp -Dstyle.color=never "$@" $maven_options 2>&1 || code=$?
+    run_maven "$@" $maven_options 2>&1 || code=$?
     echo "status $code"
   } | tee "$log" | $awk -f scripts/test-progress
   # With maven.test.failure.ignore, only the log shows that a test failed or its JVM crashed.

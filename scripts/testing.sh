@@ -7,6 +7,10 @@ unset JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS _JAVA_OPTIONS
 # Activates the profile "integration" of pom.xml. Without it, Maven runs only the unit tests.
 export INTEGRATION_TESTS=true
 
+# Some tests send SIGINT and SIGHUP, so this function restores both: background jobs ignore the first, and nohup
+# ignores the second. To keep a run alive after its terminal closes, start it with setsid.
+run_maven() { env --default-signal=INT,HUP mvn -B -ntp -Dstyle.color=never "$@"; }
+
 # test_forks N: prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise N per core.
 # A class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.
 test_forks() {
