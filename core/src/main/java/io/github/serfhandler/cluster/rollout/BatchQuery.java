@@ -7,6 +7,7 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigEvent;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -36,6 +37,8 @@ import java.util.Optional;
  * @param timeout how long a node may take to become healthy
  * @param updatedNodes the number of nodes that have the version, for display
  * @param nodes the number of participating nodes; 0 if unknown
+ * @param stoppedServices the services, as {@code PRODUCT/SERVICE}, that the version is meant to
+ *     stop or reduce, so that nodes do not wait for them; the field {@code o}
  */
 public record BatchQuery(
     Key key,
@@ -47,7 +50,8 @@ public record BatchQuery(
     String publisher,
     Duration timeout,
     long updatedNodes,
-    long nodes) {
+    long nodes,
+    List<String> stoppedServices) {
   /** The name of the query in Serf. */
   public static final String NAME = ConfigEvent.BATCH.wireName();
 
@@ -57,6 +61,7 @@ public record BatchQuery(
 
   /** Validates the values, which any member may have sent. */
   public BatchQuery {
+    stoppedServices = List.copyOf(stoppedServices);
     boolean isValid =
         batch >= 0
             && batch <= MAX_BATCH
@@ -66,6 +71,32 @@ public record BatchQuery(
     if (!isValid) {
       throw new RejectedException("invalid rolling update message: a number or a name is too long");
     }
+  }
+
+  /** Creates a query for a version that is meant to stop no service. */
+  public BatchQuery(
+      Key key,
+      Version version,
+      Optional<JsonObject> content,
+      Window window,
+      int batch,
+      String from,
+      String publisher,
+      Duration timeout,
+      long updatedNodes,
+      long nodes) {
+    this(
+        key,
+        version,
+        content,
+        window,
+        batch,
+        from,
+        publisher,
+        timeout,
+        updatedNodes,
+        nodes,
+        List.of());
   }
 
   /** Returns the progress of the rolling update. */
@@ -99,7 +130,8 @@ public record BatchQuery(
         publisher,
         timeout,
         updatedNodes,
-        nodes);
+        nodes,
+        stoppedServices);
   }
 
   /**
@@ -128,7 +160,8 @@ public record BatchQuery(
         publisher,
         timeout,
         updatedNodes,
-        nodes);
+        nodes,
+        stoppedServices);
   }
 
   /** Returns the version as an update. The content must be present. */
@@ -169,6 +202,9 @@ public record BatchQuery(
         .put("w", timeout.toSeconds())
         .put("d", updatedNodes)
         .put("m", nodes);
+    if (!stoppedServices.isEmpty()) {
+      message.put("o", JsonArray.ofTexts(stoppedServices));
+    }
     signature.ifPresent(text -> message.put("s", text));
     return note.addTo(message).build().compact().getBytes(StandardCharsets.UTF_8);
   }
@@ -210,7 +246,11 @@ public record BatchQuery(
               message.required("i").asText(),
               Duration.ofSeconds(message.required("w").asLong()),
               message.member("d").map(JsonValue::asLong).orElse(0L),
-              message.member("m").map(JsonValue::asLong).orElse(0L));
+              message.member("m").map(JsonValue::asLong).orElse(0L),
+              message.member("o").stream()
+                  .flatMap(all -> all.asArray().elements().stream())
+                  .map(JsonValue::asText)
+                  .toList());
       if (version.deleted() && query.window().stages()) {
         throw new RejectedException("invalid rolling update message: field c is missing");
       }

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A node's response to a {@link BatchQuery}: the state of the staged version on that node.
@@ -29,6 +30,8 @@ import java.util.Map;
  * @param isFaulty whether this content has previously failed on the node or was rolled back
  *     manually
  * @param isNew whether the node has no published value for the key
+ * @param evidence what the node has observed with the staged version; empty if it has not staged
+ *     the version, or runs an earlier release
  */
 public record BatchResponse(
     State state,
@@ -37,7 +40,21 @@ public record BatchResponse(
     long seconds,
     String reason,
     boolean isFaulty,
-    boolean isNew) {
+    boolean isNew,
+    Optional<Evidence> evidence) {
+
+  /**
+   * What a node's health with a staged version is based on. Immutable.
+   *
+   * @param isUsed whether a file, rule, handler, program or watcher has used the value
+   * @param isChecked whether a health check has passed since the change
+   */
+  public record Evidence(boolean isUsed, boolean isChecked) {
+    private Evidence and(Evidence other) {
+      return new Evidence(isUsed && other.isUsed, isChecked && other.isChecked);
+    }
+  }
+
   /** The state of the version on the node. */
   public enum State {
     /** The node accepts the version but has not staged it. */
@@ -76,6 +93,18 @@ public record BatchResponse(
     reason = SafeText.shorten(SafeText.replace(reason, ' '), MAX_REASON);
   }
 
+  /** Creates a response without evidence. */
+  public BatchResponse(
+      State state,
+      boolean usesKey,
+      int batch,
+      long seconds,
+      String reason,
+      boolean isFaulty,
+      boolean isNew) {
+    this(state, usesKey, batch, seconds, reason, isFaulty, isNew, Optional.empty());
+  }
+
   /** Creates a response for a content with no known fault and a key that already has a value. */
   public BatchResponse(State state, boolean usesKey, int batch, long seconds, String reason) {
     this(state, usesKey, batch, seconds, reason, false, false);
@@ -108,7 +137,8 @@ public record BatchResponse(
             ? one.reason
             : worst.getKey() + ": " + one.reason,
         answers.values().stream().anyMatch(BatchResponse::isFaulty),
-        answers.values().stream().allMatch(BatchResponse::isNew));
+        answers.values().stream().allMatch(BatchResponse::isNew),
+        answers.values().stream().flatMap(each -> each.evidence.stream()).reduce(Evidence::and));
   }
 
   /** Returns whether the node has staged the version for only some keys of a change set. */
@@ -122,7 +152,7 @@ public record BatchResponse(
    */
   BatchResponse withDrained(String service) {
     return state == State.READY && reason.isEmpty()
-        ? new BatchResponse(state, usesKey, batch, seconds, service, isFaulty, isNew)
+        ? new BatchResponse(state, usesKey, batch, seconds, service, isFaulty, isNew, evidence)
         : this;
   }
 
@@ -131,14 +161,20 @@ public record BatchResponse(
    * know.
    */
   BatchResponse pending(String why) {
-    return new BatchResponse(state, usesKey, batch, -1, why, isFaulty, isNew);
+    return new BatchResponse(state, usesKey, batch, -1, why, isFaulty, isNew, evidence);
+  }
+
+  BatchResponse with(Evidence found) {
+    return new BatchResponse(
+        state, usesKey, batch, seconds, reason, isFaulty, isNew, Optional.of(found));
   }
 
   /** Returns a copy with text appended to the reason. An empty reason stays empty. */
   BatchResponse adding(String more) {
     return reason.isEmpty()
         ? this
-        : new BatchResponse(state, usesKey, batch, seconds, reason + "; " + more, isFaulty, isNew);
+        : new BatchResponse(
+            state, usesKey, batch, seconds, reason + "; " + more, isFaulty, isNew, evidence);
   }
 
   /** Returns the reason for people, whereas {@link #reason} is its form in messages. */
@@ -153,17 +189,17 @@ public record BatchResponse(
 
   /** Returns the payload of the response. */
   public byte[] payload() {
-    return JsonObject.builder()
-        .put("turn", state.name().toLowerCase(Locale.ROOT))
-        .put("uses", usesKey)
-        .put("n", batch)
-        .put("works", seconds)
-        .put("why", reason)
-        .put("bad", isFaulty)
-        .put("new", isNew)
-        .build()
-        .compact()
-        .getBytes(StandardCharsets.UTF_8);
+    JsonObject.Builder json =
+        JsonObject.builder()
+            .put("turn", state.name().toLowerCase(Locale.ROOT))
+            .put("uses", usesKey)
+            .put("n", batch)
+            .put("works", seconds)
+            .put("why", reason)
+            .put("bad", isFaulty)
+            .put("new", isNew);
+    evidence.ifPresent(it -> json.put("used", it.isUsed).put("checked", it.isChecked));
+    return json.build().compact().getBytes(StandardCharsets.UTF_8);
   }
 
   /**
@@ -190,7 +226,12 @@ public record BatchResponse(
               answer.required("works").asLong(),
               answer.required("why").asText(),
               answer.member("bad").map(JsonValue::asBoolean).orElse(false),
-              answer.member("new").map(JsonValue::asBoolean).orElse(false));
+              answer.member("new").map(JsonValue::asBoolean).orElse(false),
+              answer
+                  .member("used")
+                  .map(
+                      used ->
+                          new Evidence(used.asBoolean(), answer.required("checked").asBoolean())));
         }
       }
       throw new RejectedException("invalid response to a rolling update message");
