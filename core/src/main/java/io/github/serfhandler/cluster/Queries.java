@@ -14,6 +14,8 @@ import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.haproxy.traffic.RequestReport;
+import io.github.serfhandler.haproxy.traffic.TrafficQuery;
+import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
@@ -61,6 +63,11 @@ public final class Queries {
       reserve(
           QueryType.of(
               RequestQuery.NAME, RequestQuery::payload, RequestQuery::parse, RequestReport::parse));
+
+  public static final QueryType<TrafficQuery, TrafficReport> TRAFFIC =
+      reserve(
+          QueryType.of(
+              TrafficQuery.NAME, TrafficQuery::payload, TrafficQuery::parse, TrafficReport::parse));
 
   /** The queries that {@code ConfigHandler} serves from its queue. They are loaded separately. */
   public static final class Config {

@@ -6,6 +6,8 @@ import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.haproxy.traffic.RequestReport;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.haproxy.traffic.TrafficQuery;
+import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.WorkerThread;
@@ -36,6 +38,7 @@ public final class RequestMonitor {
   private volatile Map<Path, HaproxyUpdater> updaters = Map.of();
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
+  private final UpdateWatches watches = new UpdateWatches();
   private final System.Logger log;
 
   public RequestMonitor(System.Logger log) {
@@ -114,13 +117,26 @@ public final class RequestMonitor {
         .collect(Collectors.toSet());
   }
 
-  /** Returns whether HAProxy has recently had requests for a service on one of the nodes. */
-  public boolean observes(Set<String> nodes) {
+  /** Adds to a response about the reachability of some nodes whether HAProxy has had requests. */
+  public byte[] markObserver(byte[] response, Set<String> nodes) {
     long now = System.nanoTime();
-    return services().anyMatch(service -> service.isObservedOn(nodes, now));
+    byte[] marked =
+        services().anyMatch(service -> service.isObservedOn(nodes, now))
+            ? RequestQuery.markObserver(response, RequestQuery.NAME)
+            : response;
+    return services().anyMatch(service -> service.isObserved(now))
+        ? RequestQuery.markObserver(marked, TrafficQuery.NAME)
+        : marked;
   }
 
-  /** Returns the response to the coordinator of a rolling update. */
+  /** Returns the response to the coordinator of a rolling update; empty without a load balancer. */
+  public byte[] report(TrafficQuery query) {
+    return updaters.isEmpty()
+        ? new byte[0]
+        : watches.report(query, services().toList(), System.nanoTime()).payload();
+  }
+
+  /** Returns the response to a coordinator of an earlier release. */
   public byte[] answer(RequestQuery query) {
     long now = System.nanoTime();
     return RequestReport.payload(

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param attempts the number of times that a request was sent, including retries
  * @param selections the number of requests for which the server was chosen
  * @param responses the number of responses with a status below 500; negative in TCP mode
+ * @param clientErrors the number of responses with a 4xx status
  */
 record ServerStatistics(
     long backendId,
@@ -33,6 +34,7 @@ record ServerStatistics(
     long attempts,
     long selections,
     long responses,
+    long clientErrors,
     long errors,
     long redispatched) {
 
@@ -74,6 +76,7 @@ record ServerStatistics(
         sum(row, "stot"),
         sum(row, "lbtot"),
         isHttp ? sum(row, "hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_other") : -1,
+        sum(row, "hrsp_4xx"),
         // In TCP mode, a reset is a normal way to end a connection.
         isHttp ? sum(row, "econ", "eresp", "hrsp_5xx") : sum(row, "econ"),
         sum(row, "wredis"));
@@ -110,6 +113,7 @@ record ServerStatistics(
         || !endpoint.equals(last.endpoint)
         || selections < last.selections
         || responses < last.responses
+        || clientErrors < last.clientErrors
         || errors < last.errors
         || redispatched < last.redispatched) {
       // Count the requests that are already waiting, so that long polls at all servers are known.
@@ -123,6 +127,9 @@ record ServerStatistics(
     long moved = redispatched - last.redispatched;
     long succeeded =
         responses < 0 ? Math.max(0, started - failed - moved) : responses - last.responses;
-    return new Sample(new RequestCounts(succeeded, failed, moved, 0), started, open);
+    return new Sample(
+        new RequestCounts(succeeded, failed, moved, 0, clientErrors - last.clientErrors, 0),
+        started,
+        open);
   }
 }

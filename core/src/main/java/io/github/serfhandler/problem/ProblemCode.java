@@ -141,7 +141,8 @@ public enum ProblemCode {
   MULTIPLE_ACTIVE(126, Kind.SERVICE),
   EPHEMERAL_NODE_FAILED(127, Kind.NODE),
   CONFIG_HANDLER_MISSING(128, Kind.HANDLER),
-  KV_DISABLED(129, Kind.MACHINE);
+  KV_DISABLED(129, Kind.MACHINE),
+  ROLLOUT_UNVERIFIED(131, Kind.CONFIG);
 
   private final int number;
   private final Kind kind;

@@ -9,7 +9,6 @@ import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.haproxy.RequestMonitor;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.membership.MembershipReport;
 import io.github.serfhandler.problem.Reason;
 
@@ -46,12 +45,8 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
     queries.register(Queries.DEPENDENCIES, cluster.reach()::answer);
     queries.register(
         Queries.REACHABILITY,
-        query -> {
-          byte[] response = cluster.reach().answer(query);
-          return requests.observes(query.seconds().keySet())
-              ? RequestQuery.markObserver(response)
-              : response;
-        });
+        query -> requests.markObserver(cluster.reach().answer(query), query.seconds().keySet()));
+    queries.register(Queries.TRAFFIC, requests::report);
     queries.register(Queries.REQUESTS, requests::answer);
     queries.register(Queries.HANDLER_NODES, none -> cluster.handlerNodes());
   }

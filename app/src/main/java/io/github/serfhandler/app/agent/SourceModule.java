@@ -12,6 +12,7 @@ import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
 import io.github.serfhandler.cluster.rollout.RolloutQueue;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.sync.ConfigSync;
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.source.watch.SourceStatus;
 import io.github.serfhandler.source.watch.Sources;
 import java.util.List;
@@ -60,7 +61,9 @@ final class SourceModule implements AgentModule {
             context.timing().sourceSoak(),
             Rollout.TIMEOUT,
             Factories.limits(settings),
-            Factories.ownSigningKey(settings)),
+            Factories.ownSigningKey(settings),
+            settings.get(SettingsTable.WATCH_VERIFY).orElse(List.of()),
+            AcceptedEffects.NONE),
         context.timing().sourceDebounce(),
         replica);
   }

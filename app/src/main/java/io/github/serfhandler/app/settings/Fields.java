@@ -111,6 +111,17 @@ final class Fields {
     }
 
     @Override
+    public boolean hasText() {
+      return false;
+    }
+
+    /** Omits the arguments, which may contain secrets. */
+    @Override
+    public String format(List<String> argv) {
+      return argv.get(0);
+    }
+
+    @Override
     public List<String> parse(String text) {
       throw new IllegalArgumentException(
           "must be a list of the program and its arguments; use, for example, " + example);

@@ -340,6 +340,10 @@ public final class SettingsTable {
       setting("watch.rolling", onOff(), "off")
           .help("publish changes from the source as rolling updates");
 
+  public static final Setting<List<String>> WATCH_VERIFY =
+      setting("watch.verify", new Fields.CommandType("[/usr/local/bin/verify-batch]"), null)
+          .help("program that must succeed after each batch of a rolling update");
+
   public static final Setting<Path> METRICS_FILE =
       setting("metrics.file", path("FILE"), null)
           .help("metrics file for node_exporter's textfile collector, written every 15 s");

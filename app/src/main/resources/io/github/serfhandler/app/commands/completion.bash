@@ -189,6 +189,8 @@ _serf_handler() {
 |config publish|config set|config edit|config rollback|config delete|config import|;--all-at-once;
 |config publish|config set|config edit|config rollback|;--rolling;
 |config publish|config set|config edit|config rollback|;--soak=;
+|config publish|config set|config edit|config rollback|;--verify=;
+|config publish|config set|config edit|config rollback|;--accept=;
 |config publish|;;FILE
 |config|help config|;set;
 |config set|;--remove=;

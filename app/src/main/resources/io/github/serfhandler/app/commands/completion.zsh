@@ -342,6 +342,10 @@ _serf-handler() {
     flags+=('*--rolling[update one node, then the rest in batches; roll back if a batch fails]')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
     flags+=('*--soak=[with --rolling, how long a batch must stay healthy before the next (default 10s)]:DURATION:()')
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
+    flags+=('*--verify=[with --rolling, a shell command that must succeed after each batch]:COMMAND:()')
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
+    flags+=('*--accept=[with --rolling, intended effects, as PRODUCT/SERVICE\:stopped, \:errors, \:4xx or \:slow]:EFFECTS:()')
   [[ $command == ('config publish') ]] &&
     flags+=('*:PRODUCT KEY \[FILE\]:_files')
   [[ $command == ('config'|'help config') ]] &&

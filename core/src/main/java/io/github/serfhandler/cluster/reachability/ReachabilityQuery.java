@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * A Serf query that asks all nodes whether they can reach the services that they consume on certain
@@ -47,7 +46,8 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
   /**
    * The reason why a node cannot confirm that it reaches a service on another node. Immutable.
    *
-   * @param node the node on which the service runs
+   * @param node the node on which the service runs; empty for the doubts that did not fit into a
+   *     response, which may concern any node of the query
    * @param reason the service and the cause
    * @param seconds how long connections have been failing; 0 if none has failed
    * @param isFailure whether the failures have lasted too long to be explained by a restart
@@ -58,11 +58,11 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     seconds = Map.copyOf(seconds);
   }
 
-  /** Returns a query about as many of the given nodes as fit into the payload. */
+  /** Returns a query about the first nodes that fit. The caller must ask again about the others. */
   public static ReachabilityQuery of(Map<String, Long> seconds) {
     Map<String, Long> fitting = new HashMap<>();
     int room = MAX_BYTES;
-    for (Map.Entry<String, Long> node : new TreeMap<>(seconds).entrySet()) {
+    for (Map.Entry<String, Long> node : seconds.entrySet()) {
       room -=
           (JsonValue.of(node.getKey()).compact() + ":" + node.getValue()).getBytes(UTF_8).length;
       if (--room >= 0) {
@@ -95,7 +95,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     return new ReachabilityQuery(seconds);
   }
 
-  /** Encodes a response with as many doubts as fit, most recent first. */
+  /** Encodes a response with as many doubts as fit, most recent first, and one for the rest. */
   public static byte[] answer(List<UnconfirmedTarget> doubts) {
     List<UnconfirmedTarget> ordered = new ArrayList<>(doubts);
     ordered.sort(
@@ -103,19 +103,34 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
             .thenComparing(UnconfirmedTarget::seconds));
     List<JsonValue> entries = new ArrayList<>();
     int room = MAX_BYTES;
+    long omitted = Long.MAX_VALUE;
     for (UnconfirmedTarget doubt : ordered) {
-      JsonValue entry =
-          JsonArray.of(
-              JsonValue.of(doubt.node),
-              JsonValue.of(LegacyReasons.writeDoubt(doubt.reason)),
-              JsonValue.of(doubt.seconds),
-              JsonValue.of(doubt.isFailure));
+      JsonValue entry = json(doubt);
       room -= entry.compact().getBytes(UTF_8).length + 1;
       if (room >= 0) {
         entries.add(entry);
+      } else {
+        omitted = Math.min(omitted, doubt.seconds);
       }
     }
+    if (room < 0) {
+      entries.add(
+          json(
+              new UnconfirmedTarget(
+                  "",
+                  Reason.unreachable("others", "", Reason.of(Reason.Code.CONNECTING)),
+                  omitted,
+                  false)));
+    }
     return JsonArray.of(entries).compact().getBytes(UTF_8);
+  }
+
+  private static JsonValue json(UnconfirmedTarget doubt) {
+    return JsonArray.of(
+        JsonValue.of(doubt.node),
+        JsonValue.of(LegacyReasons.writeDoubt(doubt.reason)),
+        JsonValue.of(doubt.seconds),
+        JsonValue.of(doubt.isFailure));
   }
 
   /**

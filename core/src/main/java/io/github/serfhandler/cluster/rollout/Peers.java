@@ -88,6 +88,9 @@ final class Peers {
   private final Key key;
   private final Map<String, Peer> all = new TreeMap<>();
 
+  /** Selects the nodes that are known to get requests. */
+  Predicate<String> hasTraffic = node -> false;
+
   Peers(Key key) {
     this.key = key;
   }
@@ -237,14 +240,27 @@ final class Peers {
     Set<String> known = waiting.stream().map(NodePosition::node).collect(Collectors.toSet());
     waiting.addAll(silentPositions());
     BatchPlanner planner = planner();
+    int having = positions(peer -> peer.isOffered).size();
+    Optional<NodePosition> canary = having == 0 ? canary(planner) : Optional.empty();
+    if (canary.isPresent()) {
+      return List.of(canary.get());
+    }
     List<NodePosition> free =
         waiting.stream()
             .sorted(ORDER)
             .dropWhile(node -> !known.contains(node.node()) || planner.isLastInRotation(node))
             .takeWhile(node -> !planner.isLastInRotation(node))
             .toList();
-    int having = positions(peer -> peer.isOffered).size();
     return planner.next(free, having).stream().filter(node -> known.contains(node.node())).toList();
+  }
+
+  /** Returns the first node that gets requests, unless only other nodes use the key. */
+  private Optional<NodePosition> canary(BatchPlanner planner) {
+    List<NodePosition> nodes = positions(peer -> peer.isAlive);
+    return nodes.stream()
+        .takeWhile(node -> node.position().charAt(0) == nodes.get(0).position().charAt(0))
+        .filter(node -> hasTraffic.test(node.node()) && !planner.isLastInRotation(node))
+        .findFirst();
   }
 
   /**
@@ -256,6 +272,9 @@ final class Peers {
     Set<NodePosition> known = Set.copyOf(waiting);
     waiting.addAll(silentPositions());
     waiting.sort(ORDER);
+    if (positions(peer -> peer.isOffered).isEmpty()) {
+      canary(planner()).filter(waiting::remove).ifPresent(node -> waiting.add(0, node));
+    }
     return planner().count(waiting, known::contains, positions(peer -> peer.isOffered).size());
   }
 

@@ -8,10 +8,9 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Host;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * staged the version. Not thread-safe.
  *
  * <p>A node only knows the results of its own health checks. When nodes report that they are
- * healthy, the coordinator therefore queries all consumers about them, once for the whole batch.
- * While a consumer cannot confirm reachability, the node's response is passed on as "not healthy
- * yet". The rolling update fails if a consumer cannot reach a node, unless that failure predates
- * the batch. If a consumer does not respond, the failed connections that it last reported still
- * apply. Otherwise it is waited for only three times, because it may not run serf-handler, and not
- * at all if it is known to run only Serf.
+ * healthy, the coordinator therefore queries all consumers about them, in as many queries as the
+ * names of the batch need. While a consumer cannot confirm reachability, the node's response is
+ * passed on as "not healthy yet". The rolling update fails if a consumer cannot reach a node,
+ * unless that failure predates the batch. If a consumer does not respond, the failed connections
+ * that it last reported still apply. Otherwise it is waited for only three times, because it may
+ * not run serf-handler, and not at all if it is known to run only Serf.
  *
  * <p>A reload that restarts a service also waits for the consumers and fails if they cannot reach
  * it. The reload's output may contain secrets and stays on its node. The consumers are therefore
@@ -41,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReachabilityGate {
   private static final int QUERY_ATTEMPTS = 3;
+  private static final int QUERIES_PER_ROUND = 3;
   private static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** The maximum result age for a query that should trigger no new connection. */
@@ -67,11 +67,18 @@ final class ReachabilityGate {
      */
     boolean isSlow;
 
+    /** For how long consumers have been asked in vain to confirm the node. */
+    long doubtedNanos;
+
     /**
-     * Since when consumers have failed to confirm the node although it reports itself healthy; null
-     * if they confirm it.
+     * The consumers that have not reported on the healthy node yet; null before the first query.
      */
-    @Nullable Long doubtedAt;
+    @Nullable Set<String> awaited;
+
+    boolean isConfirmed;
+
+    /** The number of the last query about the node. */
+    long lastQuery;
 
     @Nullable Hint hint;
 
@@ -101,31 +108,58 @@ final class ReachabilityGate {
   /** A node that may consume services. */
   private static final class User {
     /**
-     * The consumer's last response; null before the first, and after the consumer has failed or
-     * left.
+     * The doubts in the consumer's last response about each node; null before the first, and after
+     * the consumer has failed or left.
      */
     @Nullable List<UnconfirmedTarget> doubts;
 
     /** The number of queries sent to the consumer since its last response. */
     int silences;
+
+    /** Replaces the doubts about the nodes of a query. */
+    void update(Set<String> nodes, List<UnconfirmedTarget> response) {
+      List<UnconfirmedTarget> next = new ArrayList<>(doubts == null ? List.of() : doubts);
+      next.removeIf(doubt -> nodes.contains(doubt.node()));
+      for (UnconfirmedTarget doubt : response) {
+        nodes.stream()
+            .filter(node -> doubt.node().isEmpty() || doubt.node().equals(node))
+            .forEach(
+                node ->
+                    next.add(
+                        new UnconfirmedTarget(
+                            node, doubt.reason(), doubt.seconds(), doubt.isFailure())));
+      }
+      doubts = next;
+    }
   }
 
   private final Host host;
-  private final RequestGate requests;
+  private final LoadBalancers balancers;
+  private final List<String> stoppedServices;
   private final long timeoutNanos;
   private final Map<String, StagedNode> trials = new TreeMap<>();
   private final Map<String, User> consumers = new TreeMap<>();
 
-  /**
-   * Creates a gate for one rolling update.
-   *
-   * @param timeout how long consumers may take to confirm reachability
-   * @param requests must also confirm a batch before its responses are passed on as healthy
-   */
-  ReachabilityGate(Host host, Duration timeout, RequestGate requests) {
-    this.requests = requests;
+  private long queries;
+  private long verifiedAt;
+
+  ReachabilityGate(Host host, RolloutCoordinator.Options options, LoadBalancers balancers) {
     this.host = host;
-    this.timeoutNanos = timeout.toNanos();
+    this.balancers = balancers;
+    this.stoppedServices = options.accepted().stoppedServices();
+    this.timeoutNanos = options.timeout().toNanos();
+  }
+
+  /** Sends a query about no node, so that the load balancers identify themselves. */
+  void findLoadBalancers(Catalog members, Set<String> serfOnly) {
+    if (members.nodes().stream().noneMatch(ReachabilityGate::hasPort)) {
+      return;
+    }
+    Set<String> silent = alive(members, serfOnly);
+    for (int i = 1; i < QUERY_ATTEMPTS && !silent.isEmpty(); i++) {
+      silent.removeAll(ask(new ReachabilityQuery(Map.of()), silent, members));
+    }
+    consumers.values().forEach(consumer -> consumer.silences = 0);
   }
 
   /**
@@ -146,7 +180,9 @@ final class ReachabilityGate {
       trial.held = answer;
     } else {
       trial.held = null;
-      trial.doubtedAt = null;
+      trial.doubtedNanos = 0;
+      trial.awaited = null;
+      trial.isConfirmed = false;
       trial.isSlow |= isStaged && now - trial.stagedAt >= SLOW_NANOS;
       rollout.answered(node, trial.explain(answer, now), now);
     }
@@ -160,56 +196,65 @@ final class ReachabilityGate {
    *     have responded
    */
   void verify(Catalog members, Set<String> serfOnly, Rollout rollout) {
-    Map<StagedNode, BatchResponse> held = new LinkedHashMap<>();
-    List<StagedNode> slow = new ArrayList<>();
-    Map<String, Long> seconds = new HashMap<>();
+    long earlierQueries = queries;
+    Set<String> alive = alive(members, serfOnly);
+    List<StagedNode> due =
+        trials.values().stream()
+            .filter(trial -> trial.held != null || trial.isSlow)
+            .filter(trial -> members.node(trial.node).filter(ReachabilityGate::hasPort).isPresent())
+            .sorted(
+                Comparator.comparing((StagedNode trial) -> trial.isConfirmed)
+                    .thenComparingLong(trial -> trial.lastQuery))
+            .toList();
+    askAbout(due, alive, members);
+    long now = host.nanoTime();
     for (StagedNode trial : trials.values()) {
-      boolean hasPort = members.node(trial.node).filter(ReachabilityGate::hasPort).isPresent();
       BatchResponse answer = trial.held;
       if (answer != null) {
-        held.put(trial, answer);
-      }
-      if (hasPort && answer != null) {
-        seconds.put(trial.node, answer.seconds() + 1);
-        requests.healthy(trial.node, trial.stagedAt, answer.seconds());
-      } else if (hasPort && trial.isSlow) {
-        slow.add(trial);
+        String doubt = due.contains(trial) ? doubt(trial, alive, now, rollout) : "";
+        trial.isConfirmed = doubt.isEmpty();
+        // The time in which a large batch waits for its queries does not count.
+        long waited = trial.lastQuery > earlierQueries ? now - verifiedAt : 0;
+        trial.doubtedNanos =
+            trial.isConfirmed ? 0 : trial.doubtedNanos + (trial.doubtedNanos == 0 ? 1 : waited);
+        if (trial.doubtedNanos > timeoutNanos) {
+          rollout.failOn(trial.node, doubt);
+        }
+        rollout.answered(trial.node, trial.isConfirmed ? answer : answer.pending(doubt), now);
+      } else if (trial.isSlow) {
+        remember(trial, now);
       }
       trial.held = null;
       trial.isSlow = false;
     }
-    boolean needsVerification = !seconds.isEmpty();
-    slow.forEach(trial -> seconds.put(trial.node, ANY_AGE));
-    Set<String> alive = seconds.isEmpty() ? Set.of() : alive(members, serfOnly);
-    if (!alive.isEmpty()) {
-      ask(ReachabilityQuery.of(seconds), alive, members);
-    }
-    long now = host.nanoTime();
-    slow.forEach(trial -> remember(trial, now));
-    String requestDoubt = held.isEmpty() ? "" : verifyRequests(rollout);
-    held.forEach(
-        (trial, answer) -> {
-          String doubt = needsVerification ? doubt(trial, alive, now, rollout) : "";
-          if (doubt.isEmpty()) {
-            trial.doubtedAt = null;
-          } else if (trial.doubtedAt == null) {
-            trial.doubtedAt = now;
-          } else if (now - trial.doubtedAt > timeoutNanos) {
-            rollout.unreached(trial.node, doubt);
-          }
-          String reason = doubt.isEmpty() ? requestDoubt : doubt;
-          rollout.answered(trial.node, reason.isEmpty() ? answer : answer.pending(reason), now);
-        });
+    verifiedAt = now;
   }
 
-  /** Returns why real requests do not confirm the batch; empty if they do, or if there are none. */
-  private String verifyRequests(Rollout rollout) {
-    // A resumed update has staged nodes, but no current batch.
-    RequestGate.Verdict verdict =
-        requests.verify(rollout.current().isEmpty() ? rollout.stagedNodes() : rollout.current());
-    verdict.failedNode().ifPresent(node -> rollout.unreached(node, verdict.reason()));
-    // After a failure, the nodes' own health decides how many may roll back together.
-    return verdict.failedNode().isPresent() ? "" : verdict.reason();
+  /** Sends one query, and a few more while nodes are unconfirmed and the round has time left. */
+  private void askAbout(List<StagedNode> due, Set<String> alive, Catalog members) {
+    long begin = host.nanoTime();
+    List<StagedNode> rest = due;
+    for (int i = 0; i < QUERIES_PER_ROUND && !rest.isEmpty(); i++) {
+      if (i > 0
+          && (rest.get(0).isConfirmed || host.nanoTime() - begin >= Rollout.ROUND.toNanos())) {
+        return;
+      }
+      Map<String, Long> seconds = new LinkedHashMap<>();
+      rest.forEach(
+          trial ->
+              seconds.put(trial.node, trial.held == null ? ANY_AGE : trial.held.seconds() + 1));
+      ReachabilityQuery query = ReachabilityQuery.of(seconds);
+      Set<String> responded = ask(query, alive, members);
+      for (StagedNode trial : rest.subList(0, query.seconds().size())) {
+        trial.lastQuery = queries;
+        if (trial.held != null) {
+          trial.awaited =
+              (trial.awaited == null ? alive : trial.awaited)
+                  .stream().filter(name -> !responded.contains(name)).collect(Collectors.toSet());
+        }
+      }
+      rest = rest.subList(query.seconds().size(), rest.size());
+    }
   }
 
   /**
@@ -223,7 +268,9 @@ final class ReachabilityGate {
               consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
             boolean isAbandoned =
                 consumer.silences >= QUERY_ATTEMPTS && doubt.reason().isConnecting();
-            if (trial.isAbout(doubt, now) && !isAbandoned) {
+            if (trial.isAbout(doubt, now)
+                && !isAbandoned
+                && !stoppedServices.contains(doubt.reason().subject())) {
               found.add(Map.entry(doubt, doubt.reason().text(name)));
             }
           }
@@ -258,7 +305,10 @@ final class ReachabilityGate {
     return consumers.computeIfAbsent(name, first -> new User());
   }
 
-  private void ask(ReachabilityQuery query, Set<String> alive, Catalog members) {
+  /** Sends a query, and returns the nodes that have responded. */
+  private Set<String> ask(ReachabilityQuery query, Set<String> alive, Catalog members) {
+    queries++;
+    Set<String> responded = new HashSet<>();
     Set<String> expected = new HashSet<>();
     for (String name : alive) {
       User consumer = consumer(name);
@@ -274,14 +324,16 @@ final class ReachabilityGate {
         (name, answer) -> {
           User consumer = consumer(name);
           List<UnconfirmedTarget> doubts = Queries.REACHABILITY.response(name, answer).orElse(null);
-          consumer.doubts = doubts == null ? consumer.doubts : doubts;
+          responded.add(name);
           consumer.silences = doubts == null ? QUERY_ATTEMPTS : 0;
-          if (doubts != null && RequestQuery.isFromObserver(answer.bytes())) {
-            requests.addObserver(name);
+          if (doubts != null) {
+            consumer.update(query.seconds().keySet(), doubts);
+            balancers.identify(name, answer.bytes());
           }
         });
     consumers.forEach(
         (name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);
+    return responded;
   }
 
   /** Returns why the consumers do not confirm that a node is reachable; empty if they do. */
@@ -289,15 +341,18 @@ final class ReachabilityGate {
     List<Map.Entry<UnconfirmedTarget, String>> doubts = doubts(trial, now);
     for (Map.Entry<UnconfirmedTarget, String> doubt : doubts) {
       if (doubt.getKey().isFailure()) {
-        rollout.unreached(trial.node, doubt.getValue());
+        rollout.failOn(trial.node, doubt.getValue());
         return doubt.getValue();
       }
     }
     if (!doubts.isEmpty()) {
       return doubts.get(0).getValue();
     }
-    return alive.stream()
-        .filter(name -> consumer(name).silences > 0 && consumer(name).silences < QUERY_ATTEMPTS)
+    if (trial.awaited == null) {
+      return "its consumers have not been queried yet";
+    }
+    return trial.awaited.stream()
+        .filter(name -> alive.contains(name) && consumer(name).silences < QUERY_ATTEMPTS)
         .map(name -> name + " has not yet reported its reachability checks")
         .findFirst()
         .orElse("");

@@ -1,266 +1,320 @@
 package io.github.serfhandler.cluster.rollout;
 
-import io.github.serfhandler.cluster.Queries;
-import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Host;
+import io.github.serfhandler.cluster.rollout.LoadBalancers.Batch;
+import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Options;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
+import io.github.serfhandler.haproxy.traffic.Effect;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.Regression;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
 import io.github.serfhandler.haproxy.traffic.RequestReport;
 import io.github.serfhandler.haproxy.traffic.RequestReport.State;
+import io.github.serfhandler.haproxy.traffic.TrafficQuery;
+import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import io.github.serfhandler.util.Names;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Verifies during a rolling update that real requests still succeed on the updated nodes. Not
- * thread-safe.
+ * Decides from the reports of the load balancers whether clients are served as well as before a
+ * rolling update. Not thread-safe.
  *
- * <p>Each round, the gate adds up the reports of the load balancers. Errors in the first five
- * seconds after a node has become healthy are ignored as its warm-up. After that, the update fails
- * if an updated instance has become an outlier, or if the batch fails clearly more requests than
- * both it did before and the other instances do now. For example, a canary without earlier errors
- * fails five of five requests. The update fails if the other instances have served ten requests
- * meanwhile, but continues if those requests have failed too.
+ * <p>A certain {@link Regression} or a new outlier fails the update. An uncertain regression delays
+ * the batch until it ends or becomes certain. If it lasts for the timeout, strong evidence fails
+ * the update, and weak evidence is named in the result. For example, a canary that is slow for 20 s
+ * after its start passes after those 20 s, and one that stays slow is rolled back after two
+ * minutes.
  *
- * <p>If the evidence is weak, the batch waits up to 30 s for more. An instance that was ejected and
- * has served no requests since then does not pass.
+ * <p>Errors at all instances of a service, whether updated or not, are blamed on the update only if
+ * it has reached another service of the product that has no such errors, and on which the first may
+ * depend. Otherwise they are a shared outage.
  */
 final class RequestGate {
-  private static final long WARM_UP_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final long MAX_WAIT_NANOS = Duration.ofSeconds(30).toNanos();
-  private static final int QUERY_ATTEMPTS = 3;
+  /** How long an ejected or silent instance may take to serve requests. */
+  private static final long MAX_TRIAL_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** The room for the names of load balancers in the query's node filter. */
-  private static final int MAX_FILTER_BYTES = 250;
-
-  // Thresholds for FailureRate.evidenceAbove.
-  private static final double CERTAIN = 17;
-  private static final double STRONG = 9;
-  private static final double WEAK = 2;
+  /** How long a small rise of errors must last if only several load balancers together show it. */
+  private static final long LASTING_NANOS = Duration.ofSeconds(20).toNanos();
 
   /** The requests after the warm-up that outweigh errors during the warm-up. */
   private static final int MIN_REQUESTS = 3;
 
-  /**
-   * The result of a round. Immutable.
-   *
-   * @param reason why the batch may not pass; empty if it may
-   * @param failedNode the node on which the update has failed; empty if the batch only has to wait
-   */
-  record Verdict(String reason, Optional<String> failedNode) {
-    static final Verdict PASS = waiting("");
+  /** The requests to the canary in which a rise of a few percent is unlikely to be missed. */
+  private static final int CANARY_REQUESTS = 300;
 
-    private static Verdict waiting(String reason) {
-      return new Verdict(reason, Optional.empty());
+  /** The canary waits for those requests for at most this fraction of all soak times. */
+  private static final int CANARY_TIME_DIVISOR = 5;
+
+  private final LoadBalancers balancers;
+  private final Options options;
+  private final Map<String, Long> healthyAt = new HashMap<>();
+  private final Map<Integer, FailureRate> seen = new HashMap<>();
+
+  /** The services of the product that have an updated instance. */
+  private final Set<String> updatedServices = new HashSet<>();
+
+  /** The services whose current errors have been recognised as a shared outage. */
+  private final Set<String> outages = new HashSet<>();
+
+  /** Since when each doubt has existed without interruption, in the last round and in this one. */
+  private Map<String, Long> lastDoubts = Map.of();
+
+  private Map<String, Long> doubts = new HashMap<>();
+
+  /** What remained unverified in the last round of each batch. */
+  private final Map<Integer, List<String>> gaps = new TreeMap<>();
+
+  private Batch batch = new Batch(0, List.of(), 0);
+
+  RequestGate(LoadBalancers balancers, Options options) {
+    this.balancers = balancers;
+    this.options = options;
+  }
+
+  /** Records since when a node has been healthy with the version. */
+  void answered(String node, BatchResponse response, long now) {
+    if (response.state() == BatchResponse.State.LENT && response.isHealthyFor(0)) {
+      healthyAt.put(node, now - TimeUnit.SECONDS.toNanos(response.seconds()));
+    } else {
+      healthyAt.remove(node);
     }
-  }
-
-  private record Times(long stagedAt, long warmAt) {}
-
-  /** A load balancer. Its last reports still apply while it does not respond. */
-  private static final class Observer {
-    List<RequestReport> reports = List.of();
-    int silences;
-  }
-
-  private final Host host;
-  private final Map<String, Times> updated = new LinkedHashMap<>();
-  private final Map<String, Observer> observers = new TreeMap<>();
-  private final Map<List<String>, FailureRate> seen = new HashMap<>();
-  private List<String> batch = List.of();
-
-  /** The load balancers that have seen requests for the services of the batch. */
-  private final Set<String> candidates = new LinkedHashSet<>();
-
-  RequestGate(Host host) {
-    this.host = host;
-  }
-
-  /** Records that a node's load balancer sends requests to the services of the batch. */
-  void addObserver(String node) {
-    candidates.add(node);
-  }
-
-  /** Records that a node has been healthy with the version for some seconds. */
-  void healthy(String node, long stagedAt, long seconds) {
-    long healthyAt = host.nanoTime() - TimeUnit.SECONDS.toNanos(seconds);
-    // A coordinator that resumes an update learns of the staging late.
-    long latest = healthyAt - TimeUnit.SECONDS.toNanos(1);
-    updated.put(
-        node, new Times(stagedAt - latest < 0 ? stagedAt : latest, healthyAt + WARM_UP_NANOS));
   }
 
   /** Returns the requests that load balancers sent to a batch while it was the current one. */
-  FailureRate seen(List<String> nodes) {
-    return seen.getOrDefault(nodes, FailureRate.NONE);
+  FailureRate seen(int number) {
+    return seen.getOrDefault(number, FailureRate.NONE);
   }
 
-  /** Queries the load balancers, if there are any, and judges the current batch. */
-  Verdict verify(List<String> current) {
-    chooseObservers(current);
-    if (observers.isEmpty()) {
-      return Verdict.PASS;
-    }
-    Set<String> names = Set.copyOf(batch);
-    RequestQuery query = query(node -> names.contains(node) ? Phase.CURRENT : Phase.EARLIER);
-    ask(query);
-    Map<String, RequestReport> services = new TreeMap<>();
-    observers.values().stream()
-        .flatMap(observer -> observer.reports.stream())
-        .forEach(report -> services.merge(report.service(), report, RequestReport::plus));
-    seen.put(
-        batch,
-        services.values().stream()
-            .map(RequestReport::seen)
-            .reduce(FailureRate.NONE, FailureRate::plus));
-    boolean mayWait =
-        query.nodes().values().stream()
-            .anyMatch(node -> TimeUnit.MILLISECONDS.toNanos(node.warmMillis()) < MAX_WAIT_NANOS);
-    return services.values().stream()
-        .filter(report -> updated.containsKey(report.worst().node()))
-        .map(report -> judge(report, mayWait))
-        .filter(verdict -> !verdict.equals(Verdict.PASS))
-        .max(Comparator.comparing(verdict -> verdict.failedNode.isPresent()))
-        .orElseGet(this::awaitObservers);
-  }
-
-  /** Prefers the load balancers of a new batch, and keeps earlier ones as far as there is room. */
-  private void chooseObservers(List<String> current) {
-    if (!current.equals(batch)) {
-      batch = List.copyOf(current);
-      candidates.addAll(observers.keySet());
-      observers.clear();
-    }
-    for (String name : candidates) {
-      String filter = String.join("  ", observers.keySet()) + name;
-      if (filter.getBytes(StandardCharsets.UTF_8).length <= MAX_FILTER_BYTES) {
-        observers.putIfAbsent(name, new Observer());
-      }
-    }
-    candidates.clear();
-  }
-
-  private RequestQuery query(Function<String, Phase> phase) {
-    long now = host.nanoTime();
-    Set<String> current = Set.copyOf(batch);
-    Map<String, UpdatedNode> nodes = new LinkedHashMap<>();
-    updated.entrySet().stream()
-        .sorted(Comparator.comparing(node -> !current.contains(node.getKey())))
-        .forEach(
-            node ->
-                nodes.put(
-                    node.getKey(),
-                    new UpdatedNode(
-                        TimeUnit.NANOSECONDS.toMillis(now - node.getValue().stagedAt),
-                        TimeUnit.NANOSECONDS.toMillis(now - node.getValue().warmAt),
-                        phase.apply(node.getKey()))));
-    return new RequestQuery(nodes);
-  }
-
-  private void ask(RequestQuery query) {
-    Set<String> expected = new HashSet<>();
-    observers.forEach(
-        (name, observer) -> {
-          if (++observer.silences <= QUERY_ATTEMPTS) {
-            expected.add(name);
-          }
-        });
-    host.query(
-        Queries.REQUESTS.request(query).timeout(Rollout.ROUND).filterNodes(observers.keySet()),
-        observers.keySet(),
-        expected,
-        (name, response) -> {
-          Observer observer = observers.get(name);
-          Optional<List<RequestReport>> reports = Queries.REQUESTS.response(name, response);
-          if (observer != null && reports.isPresent()) {
-            observer.reports = reports.get();
-            observer.silences = 0;
-          }
-        });
-  }
-
-  private Verdict awaitObservers() {
-    return observers.entrySet().stream()
-        .filter(one -> one.getValue().silences > 0 && one.getValue().silences < QUERY_ATTEMPTS)
-        .map(one -> Verdict.waiting(one.getKey() + " has not yet reported its requests"))
-        .findFirst()
-        .orElse(Verdict.PASS);
-  }
-
-  private Verdict judge(RequestReport report, boolean mayWait) {
-    State state = report.worst().state();
-    Optional<String> node = Optional.of(report.worst().node());
-    String prefix = "HAProxy on %s saw ".formatted(Names.of(observersOf(report.service())));
-    if (state == State.OUTLIER || (state == State.SUSPECT && !mayWait)) {
-      return new Verdict(
-          prefix
-              + "%s to %s fail since the update".formatted(report.worst().rate(), report.service()),
-          node);
-    } else if (hasRisen(report, STRONG, CERTAIN)) {
-      return new Verdict(
-          prefix
-              + "%s to %s fail, against %s before the update%s"
-                  .formatted(
-                      report.warm(),
-                      report.service(),
-                      report.past(),
-                      report.others().isEmpty()
-                          ? ""
-                          : " and " + report.others() + " at the other instances"),
-          node);
-    }
-    boolean failedInWarmUp =
-        report.warm().total() < MIN_REQUESTS && report.seen().evidenceAbove(report.past()) >= WEAK;
-    return mayWait && (state != State.NORMAL || failedInWarmUp || hasRisen(report, 0, WEAK))
-        ? Verdict.waiting(
-            prefix + "requests to " + report.service() + " fail, and needs more requests to decide")
-        : Verdict.PASS;
-  }
-
-  private List<String> observersOf(String service) {
-    return observers.entrySet().stream()
-        .filter(one -> one.getValue().reports.stream().anyMatch(it -> it.service().equals(service)))
-        .map(Map.Entry::getKey)
-        .toList();
+  /** Returns one sentence for each thing that the gate could not verify. */
+  List<String> gaps() {
+    return gaps.values().stream().flatMap(List::stream).distinct().toList();
   }
 
   /**
-   * Compares the batch with its past and with the other instances. A comparison without requests is
-   * skipped, so that the only instance of a service is judged by its past.
+   * Queries the load balancers, and fails the rollout if its version harms clients.
    *
-   * @param againstNoErrors the evidence that is enough for one comparison if nothing failed there
+   * @return why the batch must wait; empty if it need not
    */
-  private static boolean hasRisen(RequestReport report, double againstNoErrors, double evidence) {
-    FailureRate own = report.warm();
-    return own.evidenceAbove(report.past().plus(report.others())) >= evidence
-        && Stream.of(report.past(), report.others())
-            .filter(other -> !other.isEmpty())
-            .allMatch(
-                other ->
-                    own.isFarAbove(other)
-                        && own.evidenceAbove(other)
-                            >= (other.failed() == 0 ? againstNoErrors : evidence));
+  String verify(Update update, Rollout rollout, long now) {
+    List<String> nodes = rollout.latestNodes();
+    if (batch.number != rollout.batch()
+        || (rollout.current().isEmpty() && !batch.nodes.containsAll(nodes))) {
+      // A coordinator that resumes an update learns of the staging late.
+      long earliest =
+          nodes.stream().mapToLong(node -> healthyAt.getOrDefault(node, now) - now).min().orElse(0);
+      batch =
+          new Batch(
+              rollout.batch(),
+              nodes,
+              rollout.current().isEmpty()
+                  ? now + earliest - Rollout.ROUND.toNanos()
+                  : rollout.startedAt());
+      balancers.add(batch);
+      doubts.clear();
+    }
+    rollout
+        .services(nodes)
+        .filter(name -> name.startsWith(update.key().product() + "/"))
+        .forEach(updatedServices::add);
+    batch.healthyAt =
+        now
+            + nodes.stream()
+                .mapToLong(node -> healthyAt.getOrDefault(node, now) - now)
+                .max()
+                .orElse(0);
+    balancers.poll(update, RequestQuery.Phase.CURRENT);
+    lastDoubts = doubts;
+    doubts = new HashMap<>();
+    return new Round(rollout, now).judge();
   }
 
-  /** Tells the load balancers that the nodes have rolled back, so that their ejections end. */
-  void rolledBack() {
+  /** The evaluation of one set of reports. */
+  private final class Round {
+    private final Rollout rollout;
+    private final long now;
+    private final Map<String, TrafficReport> reports = balancers.reports();
+    private final Map<String, RequestReport> sums = new TreeMap<>();
+    private final List<String> waits = new ArrayList<>();
+    private final List<String> unverified = balancers.gaps();
 
-    if (!observers.isEmpty()) {
-      ask(query(node -> Phase.ROLLED_BACK));
+    Round(Rollout rollout, long now) {
+      this.rollout = rollout;
+      this.now = now;
+    }
+
+    String judge() {
+      seen.put(
+          batch.number,
+          reports.values().stream()
+              .map(TrafficReport::seen)
+              .reduce(FailureRate.NONE, FailureRate::plus));
+      gaps.put(batch.number, unverified);
+      reports
+          .values()
+          .forEach(
+              report ->
+                  report
+                      .services()
+                      .forEach(one -> sums.merge(one.service(), one, RequestReport::plus)));
+      Set<String> failing =
+          regressions()
+              .filter(Regression::isServiceWide)
+              .map(Regression::service)
+              .collect(Collectors.toSet());
+      if (isWarm()) {
+        outages.retainAll(failing);
+        if (!updatedServices.isEmpty() && failing.containsAll(updatedServices)) {
+          outages.addAll(failing);
+        }
+      }
+      reports.forEach(
+          (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
+      sums.values().forEach(this::judgeSum);
+      long soakedAt = batch.healthyAt + options.soak().toNanos();
+      long extension = options.soak().toNanos() * rollout.planned() / CANARY_TIME_DIVISOR;
+      if (batch.number == 1
+          && now - soakedAt
+              < Math.min(extension, options.timeout().toNanos()) - Rollout.ROUND.toNanos() / 2
+          && sums.values().stream().anyMatch(one -> one.warm().total() < CANARY_REQUESTS)) {
+        waits.add("waiting for more requests to the canary");
+      }
+      Set<String> awaited = balancers.awaited(soakedAt);
+      if (!awaited.isEmpty()) {
+        waits.add("waiting for the report of HAProxy on " + Names.of(awaited));
+      }
+      return waits.isEmpty() ? "" : waits.get(0);
+    }
+
+    private Stream<Regression> regressions() {
+      return reports.values().stream().flatMap(report -> report.regressions().stream());
+    }
+
+    private boolean isWarm() {
+      return now - batch.healthyAt >= TrafficQuery.WARM_UP.toNanos();
+    }
+
+    private void judgeRegression(String balancer, Regression one) {
+      String service = one.service();
+      if (one.isServiceWide() && outages.contains(service)) {
+        if (one.evidence() >= Effect.CERTAIN) {
+          unverified.add(
+              "requests to %s were not verified, because errors rose at all instances alike, as in the outage of a dependency"
+                  .formatted(service));
+        }
+        return;
+      }
+      // The more load balancers there are, the more often one of them sees a rise by chance.
+      double evidence = one.evidence() - Math.log(reports.size());
+      if (one.isCertain()
+          || (evidence >= Effect.WEAK
+              && hasExpired(service, one.effect(), options.timeout().toNanos())
+              && evidence >= Effect.STRONG)) {
+        fail(one.node(), List.of(balancer), one.describe(), service, one.effect());
+      }
+    }
+
+    /** Judges outliers, and errors that only the load balancers together can show. */
+    private void judgeSum(RequestReport sum) {
+      String service = sum.service();
+      if (options.accepted().contains(service, Effect.ERRORS)) {
+        return;
+      }
+      List<String> observers =
+          reports.entrySet().stream()
+              .filter(
+                  one ->
+                      one.getValue().services().stream()
+                          .anyMatch(it -> it.service().equals(service)))
+              .map(Map.Entry::getKey)
+              .toList();
+      State state = sum.worst().state();
+      boolean failedInWarmUp =
+          sum.warm().total() < MIN_REQUESTS && sum.seen().evidenceAbove(sum.past()) >= Effect.WEAK;
+      boolean isOverdue =
+          (state != State.NORMAL || failedInWarmUp)
+              && hasExpired(service, Effect.ERRORS, MAX_TRIAL_NANOS);
+      if (state == State.OUTLIER || (state == State.SUSPECT && isOverdue)) {
+        fail(
+            sum.worst().node(),
+            observers,
+            "%s to %s fail since the update".formatted(sum.worst().rate(), service),
+            service,
+            Effect.ERRORS);
+      }
+      // A report omits its best services first, so a sum without them would exaggerate.
+      boolean isComplete =
+          reports.entrySet().stream()
+              .allMatch(one -> one.getValue().isComplete() || observers.contains(one.getKey()));
+      boolean isRecent =
+          balancers.hasLegacy()
+              || regressions()
+                  .anyMatch(
+                      one ->
+                          one.service().equals(service)
+                              && one.effect() == Effect.ERRORS
+                              && !one.isServiceWide());
+      double evidence =
+          isComplete && isRecent ? Effect.ERRORS.evidence(sum.warm(), sum.past(), sum.others()) : 0;
+      if (evidence >= Effect.WEAK) {
+        boolean isLate = hasExpired(service, Effect.ERRORS, options.timeout().toNanos());
+        boolean isLasting = age(service, Effect.ERRORS) >= LASTING_NANOS;
+        if ((isLasting && evidence >= Effect.CERTAIN) || (isLate && evidence >= Effect.STRONG)) {
+          fail(
+              sum.worst().node(),
+              observers,
+              Effect.ERRORS.describe(service, sum.warm(), sum.past(), sum.others()),
+              service,
+              Effect.ERRORS);
+        }
+      }
+    }
+
+    /** Records a doubt, and returns how long it has lasted since the warm-up. */
+    private long age(String service, Effect effect) {
+      return now
+          - doubts.computeIfAbsent(
+              service + " " + effect, key -> isWarm() ? lastDoubts.getOrDefault(key, now) : now);
+    }
+
+    /** Delays the batch for a doubt until a limit, and returns whether the limit has expired. */
+    private boolean hasExpired(String service, Effect effect, long limit) {
+      String symptom =
+          switch (effect) {
+            case ERRORS -> "fail";
+            case CLIENT_ERRORS -> "get a 4xx status";
+            case SLOW -> "wait longer than before";
+          };
+      String doubt = "HAProxy saw requests to %s %s".formatted(service, symptom);
+      boolean hasExpired = age(service, effect) >= limit;
+      // Doubts that come and go must not delay the batch for ever.
+      if (hasExpired
+          || now - batch.healthyAt - options.soak().toNanos()
+              > 3 * Math.max(limit, options.timeout().toNanos())) {
+        unverified.add(doubt + ", but too few for a verdict");
+      } else {
+        waits.add(doubt + ", and needs more requests to decide");
+      }
+      return hasExpired;
+    }
+
+    private void fail(
+        String alias, List<String> observers, String observation, String service, Effect effect) {
+      String node = balancers.name(alias);
+      rollout.failOn(
+          rollout.stagedNodes().contains(node) ? node : batch.nodes.get(0),
+          "HAProxy on %s saw %s%s"
+              .formatted(
+                  Names.of(observers), observation, AcceptedEffects.advice(service, effect)));
     }
   }
 }

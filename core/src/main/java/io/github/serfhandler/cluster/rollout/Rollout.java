@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +27,11 @@ import org.jspecify.annotations.Nullable;
  * Not thread-safe.
  *
  * <p>The next batch starts only when every node with the staged version is alive and has been
- * healthy for the soak time. If a node rejects the version, rolls it back or does not respond in
- * time, all nodes roll back, last batch first. The rollback is also gated: the next batch starts
- * when all other nodes are healthy or known to be broken. The last instance of a service in
- * rotation is not restarted while others are drained; see {@link Peers#obstacle}.
+ * healthy for the soak time, and no gate {@linkplain #hold holds} it. If a node rejects the
+ * version, rolls it back or does not respond in time, all nodes roll back, last batch first. The
+ * rollback is also gated: the next batch starts when all other nodes are healthy or known to be
+ * broken. The last instance of a service in rotation is not restarted while others are drained; see
+ * {@link Peers#obstacle}.
  *
  * <p>No state needs to be persisted. If the coordinator stops midway, the nodes roll back by
  * themselves (see {@link RolloutParticipant}), and a new coordinator resumes where this one
@@ -210,6 +213,12 @@ public final class Rollout {
 
   private int takeovers;
 
+  /** See {@link #hold}. */
+  private String hold = "";
+
+  /** See {@link #failAgain}. */
+  private String knownFault = "";
+
   /** Since when an {@link Peers#obstacle} has existed; null if there is none. */
   private @Nullable Long blockedSince;
 
@@ -323,8 +332,23 @@ public final class Rollout {
     }
   }
 
-  /** Fails the rolling update because consumers cannot use a service on the node. */
-  void unreached(String node, String reason) {
+  /** Sets the nodes that get requests, from which the canary is chosen if possible. */
+  void preferCanaries(Predicate<String> hasTraffic) {
+    peers.hasTraffic = hasTraffic;
+  }
+
+  /** Sets why the batch must not end although its nodes are healthy; empty if it may end. */
+  void hold(String reason) {
+    hold = reason;
+  }
+
+  /** Makes a rollout that has not begun only complete the rollback of a version that has failed. */
+  void failAgain(String reason) {
+    knownFault = reason;
+  }
+
+  /** Fails the rolling update because of a fault that the node itself cannot see. */
+  void failOn(String node, String reason) {
     failed(FailureKind.FAILED, node, reason, "the update failed on %s: %s".formatted(node, reason));
   }
 
@@ -451,8 +475,7 @@ public final class Rollout {
   }
 
   private Optional<Wait> waitingForBatch() {
-    // A resumed update has staged nodes, but no current batch.
-    List<String> nodes = current.isEmpty() ? stagedNodes() : current();
+    List<String> nodes = latestNodes();
     if (nodes.isEmpty()) {
       return fetching().map(reason -> new Wait("preparing", reason));
     }
@@ -467,7 +490,8 @@ public final class Rollout {
                         .flatMap(peer -> describeWait(peer).stream())
                         .findFirst())
             .or(this::describeQuiet)
-            .orElse("healthy, waiting for the soak time of %d s".formatted(soakSeconds));
+            .or(() -> Optional.of(hold).filter(reason -> !reason.isEmpty() && isSoaked()))
+            .orElse("waiting for the soak time of %d s".formatted(soakSeconds));
     return Optional.of(new Wait(stage, detail));
   }
 
@@ -475,7 +499,7 @@ public final class Rollout {
     return quiet.stream()
         .filter(peer -> !peer.isOffered && peer.unansweredQueries > 1)
         .findFirst()
-        .map(peer -> "healthy, waiting for a response from " + peer.name + " of the next batch");
+        .map(peer -> "waiting for a response from " + peer.name + " of the next batch");
   }
 
   /** Returns why a node that should have the version is not healthy; empty if it is healthy. */
@@ -488,14 +512,61 @@ public final class Rollout {
       return Optional.empty();
     }
     String reason = answer.reason().isEmpty() ? "" : ": " + answer.reasonText();
-    return Optional.of("waiting for " + peer.name + " to become healthy" + reason);
+    return Optional.of("waiting for " + peer.name + " to pass the health gate" + reason);
   }
 
   /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
   private boolean isBlocked() {
-    return phase == Phase.STAGING
-        && blockedSince != null
-        && peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::hasSoaked);
+    return phase == Phase.STAGING && blockedSince != null && isSoaked();
+  }
+
+  /** Returns whether all updated nodes have been healthy for the soak time. */
+  boolean isSoaked() {
+    return peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::hasSoaked);
+  }
+
+  /** Returns the number of the latest batch; 0 before the first. */
+  int batch() {
+    return batch;
+  }
+
+  /** Returns when the current batch began. */
+  long startedAt() {
+    return startedAt;
+  }
+
+  /** Returns the current batch, or all staged nodes of an update that has just been resumed. */
+  List<String> latestNodes() {
+    return current.isEmpty() ? stagedNodes() : current();
+  }
+
+  /** Returns the services that these nodes have in rotation. */
+  Stream<String> services(List<String> nodes) {
+    return nodes.stream()
+        .flatMap(node -> Stream.ofNullable(peers.get(node)))
+        .flatMap(peer -> peer.services.stream());
+  }
+
+  /** Returns the updated nodes whose last response has the evidence. */
+  public List<String> nodesWith(Predicate<BatchResponse.Evidence> evidence) {
+    return peers.all().stream()
+        .filter(
+            peer -> peer.isOffered && peer.answer != null && evidence.test(evidence(peer.answer)))
+        .map(peer -> peer.name)
+        .toList();
+  }
+
+  /** An earlier release reports only whether it can verify a change. */
+  private static BatchResponse.Evidence evidence(BatchResponse answer) {
+    return answer.evidence().orElse(new BatchResponse.Evidence(answer.usesKey(), false));
+  }
+
+  /** Returns the updated nodes that have not confirmed their health after the last batch. */
+  List<String> unconfirmedNodes() {
+    return peers.all().stream()
+        .filter(peer -> peer.isOffered && peer.unansweredQueries >= QUERY_ATTEMPTS)
+        .map(peer -> peer.name)
+        .toList();
   }
 
   /** Returns the nodes of the batch in progress. */
@@ -565,7 +636,11 @@ public final class Rollout {
       quiet = soakedAt == null ? List.of() : quiet(soakedAt - RECENT_NANOS);
       if (!quiet.isEmpty()) {
         wasStatusRequest = true;
-        Window both = new Window(window.after(), quiet.get(quiet.size() - 1).position, null);
+        // The canary can come later in the order than the nodes of the next batch.
+        String after =
+            Collections.min(List.of(window.after(), peers.before(quiet.get(0).nodePosition())));
+        Window both =
+            new Window(after, later(quiet.get(quiet.size() - 1).position, window.until()), null);
         quiet.addAll(current); // Another coordinator may have taken over the current batch.
         return question(quiet, both);
       }
@@ -640,12 +715,23 @@ public final class Rollout {
   /**
    * Returns, in order, the nodes of the next batch that have not responded since the given time and
    * may have stopped. Once a node has the version, its silence counts as a failure, so a node that
-   * keeps ignoring queries now is dropped from the rolling update.
+   * keeps ignoring queries now is dropped from the rolling update. After the last batch, returns
+   * such nodes of the earlier batches, whose reports of a fault may have been lost.
    */
   private List<Peer> quiet(long since) {
     List<Peer> quiet = new ArrayList<>();
+    List<NodePosition> next = peers.choose();
+    if (next.isEmpty()) {
+      quiet.addAll(
+          peers.at(
+              peers.positions(
+                  peer ->
+                      peer.isOffered
+                          && peer.heardAt - since < 0
+                          && peer.unansweredQueries < QUERY_ATTEMPTS)));
+    }
     boolean isChanged = false;
-    for (Peer peer : peers.at(peers.choose())) {
+    for (Peer peer : peers.at(next)) {
       if (!peer.isFetching() && peer.heardAt - since < 0) {
         if (peer.unansweredQueries < MAX_QUERIES) {
           quiet.add(peer);
@@ -665,6 +751,10 @@ public final class Rollout {
       return;
     }
     phase = Phase.STAGING;
+    if (!knownFault.isEmpty()) {
+      fail(FailureKind.FAILED, knownFault);
+      return;
+    }
     for (Peer peer : peers.participants()) {
       BatchResponse answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
@@ -757,7 +847,7 @@ public final class Rollout {
    * the rollout if a node has timed out.
    */
   private boolean hasSoaked(long now) {
-    boolean hasSoaked = blockedSince == null;
+    boolean hasSoaked = blockedSince == null && hold.isEmpty();
     for (Peer peer : peers.all()) {
       if (peer.isOffered) {
         boolean isSoaked = hasSoaked(peer);

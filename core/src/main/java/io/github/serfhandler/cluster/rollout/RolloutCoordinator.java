@@ -1,5 +1,7 @@
 package io.github.serfhandler.cluster.rollout;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.AgentStats;
@@ -23,7 +25,10 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.exec.FailureCause;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Collection;
@@ -37,6 +42,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -202,9 +208,26 @@ public final class RolloutCoordinator {
    * @param soak how long each batch must be healthy before the next one starts
    * @param timeout how long a node may take to become healthy
    * @param signer the key that signs the messages; empty for unsigned messages
+   * @param verify the program and arguments that must succeed after each batch, within the timeout;
+   *     empty for none
    */
   public record Options(
-      Duration soak, Duration timeout, Publisher.Limits limits, Optional<SigningKey> signer) {}
+      Duration soak,
+      Duration timeout,
+      Publisher.Limits limits,
+      Optional<SigningKey> signer,
+      List<String> verify,
+      AcceptedEffects accepted) {
+    public Options {
+      verify = List.copyOf(verify);
+    }
+
+    /** Creates options without a verification command or accepted effects. */
+    public Options(
+        Duration soak, Duration timeout, Publisher.Limits limits, Optional<SigningKey> signer) {
+      this(soak, timeout, limits, signer, List.of(), AcceptedEffects.NONE);
+    }
+  }
 
   /** Receives progress events on the thread that calls {@link #step}. */
   public interface Observer {
@@ -216,6 +239,9 @@ public final class RolloutCoordinator {
 
     /** Called when a node sends a response that is not from serf-handler. */
     default void foreign(String node, Payload answer) {}
+
+    /** Receives the last lines of a failed verification command, which may contain secrets. */
+    default void verificationFailed(List<String> output) {}
   }
 
   private final Host host;
@@ -230,6 +256,8 @@ public final class RolloutCoordinator {
   /** The product's nodes that have not left, by name. */
   private final Map<String, Member> members = new TreeMap<>();
 
+  private final LoadBalancers balancers;
+  private final Optional<CommandGate> commandGate;
   private final RequestGate requestGate;
   private final ReachabilityGate reachabilityGate;
   private Update update;
@@ -244,6 +272,9 @@ public final class RolloutCoordinator {
 
   /** The nodes that were wrongly assumed to run only Serf; null before the first step. */
   private @Nullable Set<String> running;
+
+  /** Selects the nodes that get requests; null before the first step. */
+  private @Nullable Predicate<String> hasTraffic;
 
   /** When the Serf agent last responded. */
   private long reachedAt;
@@ -260,8 +291,14 @@ public final class RolloutCoordinator {
     this.options = options;
     this.observer = observer;
     this.agent = host.stats();
-    this.requestGate = new RequestGate(host);
-    this.reachabilityGate = new ReachabilityGate(host, options.timeout(), requestGate);
+    this.balancers = new LoadBalancers(host, publisher, options.accepted());
+    this.requestGate = new RequestGate(balancers, options);
+    this.reachabilityGate = new ReachabilityGate(host, options, balancers);
+    this.commandGate =
+        options.verify().isEmpty()
+            ? Optional.empty()
+            : Optional.of(
+                new CommandGate(Program.of(options.verify(), options.timeout()), observer));
     this.update = update;
     this.next = next;
     this.rollout = next.get();
@@ -314,7 +351,17 @@ public final class RolloutCoordinator {
 
   /** Returns the requests that load balancers sent to a batch during its health gate. */
   public FailureRate requests(Rollout.Batch batch) {
-    return requestGate.seen(batch.nodes());
+    return requestGate.seen(batch.number());
+  }
+
+  /** Returns what the batches have verified. */
+  public Verification verification() {
+    return Verification.of(rollout, requestGate, commandGate.isPresent());
+  }
+
+  /** Terminates the verification command if it is running. Any thread may call this. */
+  public void stopCommand() {
+    commandGate.ifPresent(CommandGate::close);
   }
 
   /** Returns whether {@link Host#offer} was called. */
@@ -359,13 +406,26 @@ public final class RolloutCoordinator {
     }
     serfOnly.removeAll(running);
     serfOnly.removeAll(SerfOnlyNodes.tagged(catalog));
+    if (hasTraffic == null && !update.isDeletion()) {
+      reachabilityGate.findLoadBalancers(catalog, serfOnly);
+      hasTraffic = balancers.canaries(update);
+    }
+    if (hasTraffic != null) {
+      rollout.preferCanaries(hasTraffic);
+    }
     rollout.members(members(catalog), begin);
     rollout.serfOnly(serfOnly);
     Step step = rollout.step(begin);
     observer.changed(this);
+    if (rollout.failure().isPresent()) {
+      stopCommand();
+    }
     if (step.kind() == Kind.ASK) {
+      // If the Serf agent fails during this round, the verdict of the last one must not apply.
+      rollout.hold("waiting for the Serf agent");
       ask(step);
       reachabilityGate.verify(catalog, serfOnly, rollout);
+      rollout.hold(verifyBatch(catalog));
       if (rollout.isAnswered()) {
         return Optional.of(Duration.ZERO);
       }
@@ -380,9 +440,24 @@ public final class RolloutCoordinator {
     }
     if (rollout.isRolledBack()) {
       publishEnd();
-      requestGate.rolledBack();
+      balancers.poll(update, RequestQuery.Phase.ROLLED_BACK);
     }
     return Optional.empty();
+  }
+
+  /** Returns why the batch must wait even if its nodes are healthy; empty if it need not. */
+  private String verifyBatch(Catalog catalog) {
+    if (rollout.failure().isPresent()
+        || update.isDeletion()
+        || rollout.batch() == 0
+        || rollout.latestNodes().isEmpty()) {
+      return "";
+    }
+    String requests = requestGate.verify(update, rollout, host.nanoTime());
+    boolean mayStart = requests.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
+    String command =
+        commandGate.map(gate -> gate.verify(update, rollout, catalog, mayStart)).orElse("");
+    return requests.isEmpty() ? command : requests;
   }
 
   /**
@@ -429,12 +504,14 @@ public final class RolloutCoordinator {
 
   /**
    * Returns a node's available or unavailable services. A standby counts as available, because it
-   * can take over and the active instance need not wait for it.
+   * can take over and the active instance need not wait for it. Nor is a service waited for that
+   * the update is meant to stop.
    */
-  private static List<String> services(Node node, boolean down) {
+  private List<String> services(Node node, boolean down) {
     return node.services().stream()
         .filter(service -> (service.down() && !service.isStandby()) == down)
         .map(service -> service.product() + "/" + service.service())
+        .filter(name -> !down || !options.accepted().stoppedServices().contains(name))
         .toList();
   }
 
@@ -451,7 +528,8 @@ public final class RolloutCoordinator {
             publisher,
             options.timeout(),
             rollout.stagedNodes().size(),
-            rollout.nodes());
+            rollout.nodes(),
+            step.window().needsContent() ? options.accepted().stoppedServices() : List.of());
     Optional<String> signature =
         options
             .signer()
@@ -496,7 +574,8 @@ public final class RolloutCoordinator {
     if (isOffered && step.window().needsContent()) {
       host.offer(update); // Offer it every time, because another publisher may have replaced it.
     }
-    boolean isForFew = isStatusRequest && String.join("   ", step.expected()).length() <= MAX_NAMES;
+    boolean isForFew =
+        isStatusRequest && String.join("   ", step.expected()).getBytes(UTF_8).length <= MAX_NAMES;
     QueryRequest.Builder question =
         Queries.Config.BATCH
             .request(payload)
@@ -528,7 +607,10 @@ public final class RolloutCoordinator {
     Queries.Config.BATCH
         .response(node, answer)
         .ifPresentOrElse(
-            response -> reachabilityGate.answered(node, response, begin, rollout),
+            response -> {
+              requestGate.answered(node, response, host.nanoTime());
+              reachabilityGate.answered(node, response, begin, rollout);
+            },
             () -> observer.foreign(node, answer));
   }
 }

@@ -14,7 +14,11 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Changes to one product that arrive together are rolled out as one {@link ChangeSet}, so that
  * 50 keys cause one restart of each program rather than 50. If the set fails, each half is retried
- * separately, so that one bad value does not block the others.
+ * separately, so that one bad value does not block the others. A {@link FailureMarker} records each
+ * failure.
  */
 public final class RolloutQueue implements AutoCloseable {
   /** Receives the outcome of an update's rollout, on the queue's thread. */
@@ -68,6 +73,8 @@ public final class RolloutQueue implements AutoCloseable {
 
   /** A rolling update in progress, for one or more updates. */
   private record Running(List<QueuedUpdate> wanted, RolloutCoordinator coordinator) {}
+
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.rollout");
 
   /** Maximum total content size of a change set if nodes can fetch it from this node. */
   private static final int MAX_BYTES = 256 * 1024;
@@ -98,11 +105,14 @@ public final class RolloutQueue implements AutoCloseable {
   @GuardedBy("this")
   private final Deque<List<QueuedUpdate>> halves = new ArrayDeque<>();
 
-  /** Confined to the queue's thread. */
-  private @Nullable Running running;
+  /** Only the queue's thread changes it. */
+  private volatile @Nullable Running running;
 
   /** When the next message is due. */
   private long due;
+
+  /** Whether the failure of the running update has a {@link FailureMarker}. */
+  private boolean isMarked;
 
   /**
    * Creates an empty queue. The thread is not started.
@@ -218,6 +228,9 @@ public final class RolloutQueue implements AutoCloseable {
     List<QueuedUpdate> next = new ArrayList<>();
     int bytes = 0;
     for (QueuedUpdate wanted : candidates()) {
+      if (FailureMarker.find(replica, changeSet(List.of(wanted))).isPresent()) {
+        return List.of(wanted); // It must not reach a node again as part of a set.
+      }
       // New keys are kept apart because they may not need batches.
       if (next.isEmpty() || (wanted.fits(next.get(0)) && isNew(wanted) == isNew(next.get(0)))) {
         bytes += wanted.update.key().name().length() + wanted.update.fileBytes().length;
@@ -266,6 +279,9 @@ public final class RolloutQueue implements AutoCloseable {
     }
     try {
       Optional<Duration> pause = now.coordinator.step();
+      if (!isMarked && now.coordinator.rollout().end().orElse(null) == FailureKind.FAILED) {
+        mark(now);
+      }
       if (pause.isEmpty()) {
         end(now);
       }
@@ -306,12 +322,52 @@ public final class RolloutQueue implements AutoCloseable {
     if (free.isEmpty()) {
       return null;
     }
+    Optional<FailureMarker> verdict = FailureMarker.find(replica, changeSet(free));
+    isMarked = verdict.isPresent();
     Update update =
-        new ChangeSet(free.stream().map(QueuedUpdate::update).toList()).asUpdate(number);
-    return new Running(
-        free,
-        RolloutCoordinator.ofSource(
-            host, options, RollbackMarker.above(replica.store(), update), free.get(0).isFirst));
+        verdict.isPresent()
+            ? changeSet(free).asUpdate(verdict.get().number())
+            : RollbackMarker.above(replica.store(), changeSet(free).asUpdate(number));
+    RolloutCoordinator coordinator =
+        RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst);
+    // The previous coordinator may have stopped during the rollback.
+    verdict.ifPresent(known -> coordinator.rollout().failAgain(known.reason()));
+    return new Running(free, coordinator);
+  }
+
+  private static ChangeSet changeSet(List<QueuedUpdate> updates) {
+    return new ChangeSet(updates.stream().map(QueuedUpdate::update).toList());
+  }
+
+  /** Stores and publishes the verdict before the rollback, during which this process may stop. */
+  private void mark(Running now) throws InterruptedException {
+    isMarked = true;
+    Update failed = now.coordinator.update();
+    try {
+      Update marker =
+          new FailureMarker(
+                  failed.version().number(), now.coordinator.rollout().failure().orElseThrow())
+              .asUpdate(replica, changeSet(now.wanted));
+      Update signed = options.signer().map(signer -> signer.sign(marker)).orElse(marker);
+      var unused = replica.apply(signed, "event");
+      host.publish(signed);
+    } catch (TooLongException | SerfException e) {
+      LOG.log(
+          Level.INFO,
+          "other nodes learn of the failure of %s by anti-entropy: %s"
+              .formatted(failed, e.getMessage()));
+    } catch (RejectedException | StoreException e) {
+      warn(now, "its failure cannot be saved, so a restart would retry it: " + e.getMessage());
+    }
+  }
+
+  private static void warn(Running now, String text) {
+    String summary =
+        "rolling update of %s: %s"
+            .formatted(
+                Names.of(now.wanted.stream().map(one -> one.update.key().toString()).toList()),
+                text);
+    LOG.log(Level.WARNING, Incident.fallback(ProblemCode.ROLLOUT_UNVERIFIED, summary, summary));
   }
 
   private synchronized boolean remove(QueuedUpdate wanted) {
@@ -325,6 +381,9 @@ public final class RolloutQueue implements AutoCloseable {
       return;
     }
     running = null;
+    if (!now.coordinator.rollout().stagedNodes().isEmpty()) {
+      now.coordinator.verification().gaps().forEach(gap -> warn(now, gap));
+    }
     long number = now.coordinator.update().version().number();
     for (QueuedUpdate wanted : now.wanted) {
       boolean unused = remove(wanted);
@@ -347,6 +406,7 @@ public final class RolloutQueue implements AutoCloseable {
 
   private void end(Running now, FailureKind how, String reason) throws InterruptedException {
     running = null;
+    now.coordinator.stopCommand();
     if (now.wanted.size() > 1 && how != FailureKind.BUSY) {
       halve(now.wanted);
     } else {
@@ -385,5 +445,6 @@ public final class RolloutQueue implements AutoCloseable {
   @Override
   public void close() {
     worker.close();
+    Optional.ofNullable(running).ifPresent(now -> now.coordinator.stopCommand());
   }
 }

@@ -29,10 +29,13 @@ public record FailureRate(long failed, long total) {
    * points, and four times the odds. Examples are 10 % against 0 %, and 80 % against 50 %.
    */
   public boolean isFarAbove(FailureRate other) {
+    return isAbove(other, MIN_DIFFERENCE, MIN_ODDS_RATIO);
+  }
+
+  boolean isAbove(FailureRate other, double difference, double oddsRatio) {
     double own = share();
     double theirs = other.share();
-    return own - theirs >= MIN_DIFFERENCE
-        && own * (1 - theirs) >= MIN_ODDS_RATIO * theirs * (1 - own);
+    return own - theirs >= difference && own * (1 - theirs) >= oddsRatio * theirs * (1 - own);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Observation;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ final class InstanceTraffic {
 
   final RequestHistory history = new RequestHistory();
   Instance instance;
+
+  /** The {@link TrafficQuery#alias} of the node; null until a rolling update needs it. */
+  private @Nullable String alias;
 
   /** Whether the load balancer would use the instance if it were not an outlier. */
   boolean isUsable;
@@ -67,6 +71,7 @@ final class InstanceTraffic {
 
   InstanceTraffic(Instance instance, long now) {
     this.instance = instance;
+    seenAt = now;
     failingUntil = now;
     lastVerdictAt = now;
     quietSince = now;
@@ -78,13 +83,22 @@ final class InstanceTraffic {
       usableAt = now - 1;
       admittedAt = usableAt;
     }
+    // An idle backend is not sampled, so the previous sample can be much older than the requests.
+    long millis = TimeUnit.NANOSECONDS.toMillis(Math.min(SECOND, now - seenAt));
     seenAt = now;
     long ended = sample.ended().completed().total();
     if (ended > 0 || waiting == 0) {
       quietSince = now;
     }
     waiting = Math.max(0, Math.min(sample.open(), waiting + sample.started() - ended));
-    history.add(isSilent(now) ? new RequestCounts(0, 0, 0, sample.started()) : sample.ended(), now);
+    RequestCounts counts =
+        isSilent(now) ? new RequestCounts(0, 0, 0, sample.started()) : sample.ended();
+    history.add(counts.plus(new RequestCounts(0, 0, 0, 0, 0, waiting * millis)), now);
+  }
+
+  String alias() {
+    alias = alias == null ? TrafficQuery.alias(instance.node()) : alias;
+    return alias;
   }
 
   boolean isSilent(long now) {
@@ -102,7 +116,7 @@ final class InstanceTraffic {
   }
 
   /** Forgets the requests and verdicts since a change that has been rolled back. */
-  void forgetSince(long time) {
+  private void forgetSince(long time) {
     history.discardAfter(time);
     interrupted = null;
     if (isOutlier() && firstVerdictAt - time >= 0) {
@@ -167,6 +181,17 @@ final class InstanceTraffic {
     lastVerdictAt = now;
     retryAt = now + RETRY_DELAYS.get(verdicts);
     verdicts = Math.min(verdicts + 1, RETRY_DELAYS.size() - 1);
+  }
+
+  /**
+   * Retries an outlier soon after an update, and ends the verdicts that a rollback makes obsolete.
+   */
+  void follow(RequestQuery.UpdatedNode node, long now) {
+    if (node.phase() == RequestQuery.Phase.ROLLED_BACK) {
+      forgetSince(node.stagedAt(now));
+    } else if (node.isWarm() && node.warmAt(now) - lastVerdictAt > 0) {
+      retrySoon();
+    }
   }
 
   /** Brings the next trial forward. */

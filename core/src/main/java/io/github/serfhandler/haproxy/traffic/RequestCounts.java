@@ -9,16 +9,30 @@ package io.github.serfhandler.haproxy.traffic;
  *     response or a failed connection
  * @param redispatched the requests that the load balancer had to send to another instance
  * @param unanswered the requests that were sent while the instance responded to none
+ * @param clientErrors those of {@code succeeded} that had a 4xx status
+ * @param waitMillis the time that requests have waited for a response, estimated from samples
  */
-public record RequestCounts(long succeeded, long errors, long redispatched, long unanswered) {
+public record RequestCounts(
+    long succeeded,
+    long errors,
+    long redispatched,
+    long unanswered,
+    long clientErrors,
+    long waitMillis) {
   public static final RequestCounts NONE = new RequestCounts(0, 0, 0, 0);
+
+  public RequestCounts(long succeeded, long errors, long redispatched, long unanswered) {
+    this(succeeded, errors, redispatched, unanswered, 0, 0);
+  }
 
   RequestCounts plus(RequestCounts other) {
     return new RequestCounts(
         succeeded + other.succeeded,
         errors + other.errors,
         redispatched + other.redispatched,
-        unanswered + other.unanswered);
+        unanswered + other.unanswered,
+        clientErrors + other.clientErrors,
+        waitMillis + other.waitMillis);
   }
 
   RequestCounts minus(RequestCounts other) {
@@ -26,7 +40,9 @@ public record RequestCounts(long succeeded, long errors, long redispatched, long
         succeeded - other.succeeded,
         errors - other.errors,
         redispatched - other.redispatched,
-        unanswered - other.unanswered);
+        unanswered - other.unanswered,
+        clientErrors - other.clientErrors,
+        waitMillis - other.waitMillis);
   }
 
   /** Returns the failures as clients saw them. */

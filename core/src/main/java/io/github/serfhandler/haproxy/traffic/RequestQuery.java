@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * A Serf query that asks load balancers about the requests to the nodes of a rolling update. The
- * responses are lists of {@link RequestReport}. Immutable.
+ * responses are lists of {@link RequestReport}. It serves only nodes of the release that lacks
+ * {@link TrafficQuery}. Immutable.
  *
  * <pre>{@code
  * {"web2": [9000, 3000, "current"], "web1": [24000, 18000, "earlier"]}
@@ -38,9 +39,6 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
   private static final int MAX_BYTES = 500;
 
   private static final long MAX_MILLIS = Duration.ofDays(1).toMillis();
-
-  /** Released versions skip an entry of this length in a response about reachability. */
-  private static final JsonValue OBSERVER = JsonArray.ofTexts(List.of(NAME));
 
   /** Whether a node belongs to the current batch or an earlier one, or has rolled back. */
   public enum Phase {
@@ -118,33 +116,41 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
                 nodes.put(
                     name,
                     new UpdatedNode(
-                        age(values.get(0)), age(values.get(1)), phase(values.get(2).asText())));
+                        age(values.get(0), -1),
+                        age(values.get(1), -1),
+                        phase(values.get(2).asText())));
               }
             });
     return new RequestQuery(nodes);
   }
 
-  private static Phase phase(String word) {
+  static Phase phase(String word) {
     return Stream.of(Phase.values())
         .filter(one -> one.name().equalsIgnoreCase(word))
         .findAny()
         .orElse(Phase.EARLIER);
   }
 
-  private static long age(JsonValue json) {
-    return Math.max(-1, Math.min(MAX_MILLIS, json.asLong()));
+  static long age(JsonValue json, long least) {
+    return Math.max(least, Math.min(MAX_MILLIS, json.asLong()));
   }
 
-  /** Adds to a response about reachability that its sender can respond to this query. */
-  public static byte[] markObserver(byte[] response) {
+  /**
+   * Adds to a response about reachability that its sender can respond to a query. Released versions
+   * skip an entry of this length.
+   */
+  public static byte[] markObserver(byte[] response, String query) {
     List<JsonValue> entries =
         new ArrayList<>(JsonValue.parseMessage(response).asArray().elements());
-    entries.add(OBSERVER);
+    entries.add(JsonArray.ofTexts(List.of(query)));
     return JsonArray.of(entries).compact().getBytes(UTF_8);
   }
 
   /** Returns whether a valid response about reachability has the mark of {@link #markObserver}. */
-  public static boolean isFromObserver(byte[] response) {
-    return JsonValue.parseMessage(response).asArray().elements().contains(OBSERVER);
+  public static boolean isFromObserver(byte[] response, String query) {
+    return JsonValue.parseMessage(response)
+        .asArray()
+        .elements()
+        .contains(JsonArray.ofTexts(List.of(query)));
   }
 }

@@ -42,14 +42,19 @@ public record RequestReport(
   private static final int MAX_BYTES = 800;
 
   private static final long MAX_COUNT = 1L << 40;
-  private static final int FIELDS = 13;
-  private static final List<Integer> PAST_SECONDS = List.of(300, 60, 15, 3);
+  static final int FIELDS = 13;
+  static final List<Integer> PAST_SECONDS = List.of(300, 60, 15, 3);
 
   /** The {@link FailureRate#evidenceAbove evidence} that an outlier is worse than it used to be. */
   private static final double STRONG = 12;
 
   /** The successful requests in a trial after which an outlier no longer blocks the update. */
   private static final int MIN_SUCCESSES = 3;
+
+  static final Comparator<RequestReport> WORST_FIRST =
+      Comparator.comparing(RequestReport::worst, Finding.ORDER)
+          .thenComparingLong(one -> one.seen.total())
+          .reversed();
 
   /** A load balancer's verdict on an updated instance, from best to worst. */
   public enum State {
@@ -64,12 +69,12 @@ public record RequestReport(
 
   /** The state of an instance, and its requests since its node applied the version. Immutable. */
   public record Finding(String node, State state, FailureRate rate) {
-    private static final Finding NONE = new Finding("", State.NORMAL, FailureRate.NONE);
+    static final Finding NONE = new Finding("", State.NORMAL, FailureRate.NONE);
     private static final Comparator<Finding> ORDER =
         Comparator.comparing(Finding::state).thenComparingLong(one -> one.rate.failed());
 
-    private Finding worse(Finding other) {
-      return ORDER.compare(this, other) >= 0 ? this : other;
+    Finding worse(Finding other) {
+      return !node.isEmpty() && ORDER.compare(this, other) >= 0 ? this : other;
     }
   }
 
@@ -92,7 +97,10 @@ public record RequestReport(
     long period = 0;
     for (InstanceTraffic one : instances) {
       UpdatedNode node = query.nodes().get(one.instance.node());
-      Finding found = node == null ? Finding.NONE : finding(one, node, now);
+      Finding found =
+          node == null
+              ? Finding.NONE
+              : finding(one, node, past(one, node, RequestCounts::completed, now), now);
       if (node == null || node.phase() != Phase.CURRENT) {
         if (node == null || isVerified(one, node, query, now)) {
           peers.add(one);
@@ -144,18 +152,18 @@ public record RequestReport(
     return one.wasOutlierAt(node.stagedAt(now));
   }
 
-  private static Finding finding(InstanceTraffic one, UpdatedNode node, long now) {
+  static Finding finding(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
     FailureRate rate = one.history.between(node.stagedAt(now), now).withUnanswered();
-    return new Finding(one.instance.node(), state(one, node, now), rate);
+    return new Finding(one.instance.node(), state(one, node, past, now), rate);
   }
 
-  private static State state(InstanceTraffic one, UpdatedNode node, long now) {
+  private static State state(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
     Evidence evidence = one.evidence;
     if (evidence == null) {
       RequestCounts warm = one.history.between(node.warmAt(now), now);
       return one.isHanging && warm.succeeded() == 0 ? State.UNDECIDED : State.NORMAL;
     }
-    FailureRate past = past(one, node, RequestCounts::completed, now);
+
     boolean isNew =
         !wasOutlier(one, node, now)
             && evidence.own().isFarAbove(past)
@@ -184,10 +192,7 @@ public record RequestReport(
   /** Encodes as many reports as fit, worst first. */
   public static byte[] payload(List<RequestReport> reports) {
     List<RequestReport> ordered = new ArrayList<>(reports);
-    ordered.sort(
-        Comparator.comparing(RequestReport::worst, Finding.ORDER)
-            .thenComparingLong(one -> one.seen.total())
-            .reversed());
+    ordered.sort(WORST_FIRST);
     List<JsonValue> rows = new ArrayList<>();
     int room = MAX_BYTES;
     for (RequestReport report : ordered) {
@@ -200,7 +205,7 @@ public record RequestReport(
     return JsonArray.of(rows).compact().getBytes(UTF_8);
   }
 
-  private JsonValue json() {
+  JsonValue json() {
     List<JsonValue> values = new ArrayList<>();
     values.add(JsonValue.of(service));
     values.add(JsonValue.of(worst.node));
@@ -225,7 +230,7 @@ public record RequestReport(
         .toList();
   }
 
-  private static RequestReport parseRow(List<JsonValue> values) {
+  static RequestReport parseRow(List<JsonValue> values) {
     State state =
         Stream.of(State.values())
             .filter(one -> one.name().equalsIgnoreCase(values.get(2).asText()))
@@ -240,7 +245,7 @@ public record RequestReport(
         rate(values, 11));
   }
 
-  private static FailureRate rate(List<JsonValue> values, int index) {
+  static FailureRate rate(List<JsonValue> values, int index) {
     long total = Math.max(0, Math.min(MAX_COUNT, values.get(index + 1).asLong()));
     return new FailureRate(Math.max(0, Math.min(total, values.get(index).asLong())), total);
   }

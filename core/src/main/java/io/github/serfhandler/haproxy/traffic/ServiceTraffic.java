@@ -6,13 +6,13 @@ import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Observation;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
 import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -246,23 +247,30 @@ public final class ServiceTraffic {
   /** Returns whether the service runs on one of the nodes, and has had requests recently. */
   public synchronized boolean isObservedOn(Set<String> nodes, long now) {
     return instances.keySet().stream().anyMatch(one -> nodes.contains(one.node()))
-        && instances.values().stream()
-            .anyMatch(
-                one -> !one.history.between(now - ABSENT_NANOS, now).equals(RequestCounts.NONE));
+        && isObserved(now);
   }
 
-  /**
-   * Returns the requests for the health gate of a rolling update. An outlier whose node has changed
-   * since its last verdict gets a trial soon, and a rollback ends the verdicts that the update
-   * caused.
-   */
+  String service() {
+    return service;
+  }
+
+  /** Passes the instances to a reader, while no sample changes them. */
+  synchronized void inspect(Consumer<Collection<InstanceTraffic>> reader) {
+    reader.accept(instances.values());
+  }
+
+  /** Returns whether the service has had requests in the last minutes. */
+  public synchronized boolean isObserved(long now) {
+    return instances.values().stream()
+        .anyMatch(one -> !one.history.between(now - ABSENT_NANOS, now).equals(RequestCounts.NONE));
+  }
+
+  /** Responds to the coordinator of an earlier release; see {@link RequestQuery}. */
   public synchronized RequestReport report(RequestQuery query, long now) {
     for (InstanceTraffic one : instances.values()) {
       UpdatedNode node = query.nodes().get(one.instance.node());
-      if (node != null && node.phase() == Phase.ROLLED_BACK) {
-        one.forgetSince(node.stagedAt(now));
-      } else if (node != null && node.isWarm() && node.warmAt(now) - one.lastVerdictAt > 0) {
-        one.retrySoon();
+      if (node != null) {
+        one.follow(node, now);
       }
     }
     // Unless the service is failing, unanswered requests may be long polls.

@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
+import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,6 +26,7 @@ class RequestGateTest {
   private SimulatedRollout cluster;
   private SimulatedBalancer balancer;
   private SimulatedHost host;
+  private UpdateWatches watches;
   private long version = SimulatedRollout.NEW.number();
   private final Map<Integer, Long> stagedAt = new HashMap<>();
 
@@ -32,9 +34,11 @@ class RequestGateTest {
     cluster = new SimulatedRollout(instances, 1, 1);
     cluster.shortestRestart = 0;
     cluster.longestRestart = 1;
-    balancer = new SimulatedBalancer(instances, rate);
+    balancer = new SimulatedBalancer("shop/service0", instances, rate);
+    watches = new UpdateWatches();
     host = new SimulatedHost("node0", cluster);
-    host.balancer = query -> Optional.of(balancer.traffic.report(query, cluster.now));
+    host.balancer =
+        query -> Optional.of(watches.report(query, List.of(balancer.traffic), cluster.now));
     pass(Duration.ofMinutes(1));
   }
 
@@ -142,7 +146,7 @@ class RequestGateTest {
   @Test
   void rollsBackIfAnEarlierBatchFailsLater() throws Exception {
     start(4, 30);
-    balancer.errors = instance -> isUpdated(instance) && secondsUpdated(instance) > 15 ? 1 : 0;
+    balancer.errors = instance -> isUpdated(instance) && secondsUpdated(instance) > 25 ? 1 : 0;
     assertThat(update().rollout().failedBatch().map(Rollout.FailedBatch::batch)).contains(1);
     assertThat(cluster.tried).hasSize(2);
   }
@@ -199,7 +203,7 @@ class RequestGateTest {
           if (!balancer.traffic.impaired(cluster.now).isEmpty()) {
             balancer.outOfRotation.clear();
           }
-          return Optional.of(balancer.traffic.report(query, cluster.now));
+          return Optional.of(watches.report(query, List.of(balancer.traffic), cluster.now));
         };
     assertThat(update().rollout().failure().orElse("published")).contains("HAProxy on node0 saw");
   }
@@ -217,7 +221,7 @@ class RequestGateTest {
           } else {
             balancer.outOfRotation.clear();
           }
-          return Optional.of(balancer.traffic.report(query, cluster.now));
+          return Optional.of(watches.report(query, List.of(balancer.traffic), cluster.now));
         };
     assertThat(update().rollout().failure()).isEmpty();
   }
@@ -229,7 +233,7 @@ class RequestGateTest {
     assertThat(coordinator.rollout().batches())
         .hasSize(3)
         .map(coordinator::requests)
-        .allMatch(seen -> seen.failed() == 0 && seen.total() >= 100 && seen.total() <= 140);
+        .allMatch(seen -> seen.failed() == 0 && seen.total() >= 100 && seen.total() <= 180);
   }
 
   @Test

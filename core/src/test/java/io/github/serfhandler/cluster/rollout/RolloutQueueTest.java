@@ -410,9 +410,12 @@ class RolloutQueueTest {
       assertThat(ends).isEmpty();
       return;
     }
-    assertThat(ends).hasSize(1);
+    assertThat(ends)
+        .as("the verdict and the end")
+        .hasSize(2)
+        .allMatch(one -> one.signature().isPresent());
     Trust trust = Trust.of(List.of(pair.publicKey()));
-    Update end = ends.get(0);
+    Update end = ends.get(1);
     assertThat(trust.check(end.key(), end.version(), end.signature())).hasValue("admin");
     assertThat(end.withSignature(Optional.empty()))
         .isEqualTo(RollbackMarker.of(KEY, update("new").version()));

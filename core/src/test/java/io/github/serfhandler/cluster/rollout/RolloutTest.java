@@ -195,7 +195,7 @@ class RolloutTest {
       rollout.waiting().ifPresent(wait -> details.add(wait.detail()));
     }
     assertThat(rollout.failure()).isEmpty();
-    assertThat(details).contains("healthy, waiting for a response from web4 of the next batch");
+    assertThat(details).contains("waiting for a response from web4 of the next batch");
     assertThat(rollout.skippedNodes()).containsExactly("web4");
   }
 }

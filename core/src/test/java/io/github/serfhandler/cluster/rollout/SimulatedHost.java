@@ -11,7 +11,8 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestReport;
+import io.github.serfhandler.haproxy.traffic.TrafficQuery;
+import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -53,7 +54,7 @@ final class SimulatedHost implements RolloutCoordinator.Host {
       query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
 
   /** Returns the response of the load balancer on this node; null if the node has none. */
-  @Nullable Function<RequestQuery, Optional<RequestReport>> balancer;
+  @Nullable Function<TrafficQuery, Optional<TrafficReport>> balancer;
 
   final List<Update> published = new ArrayList<>();
 
@@ -120,15 +121,18 @@ final class SimulatedHost implements RolloutCoordinator.Host {
                 byte[] response = ReachabilityQuery.answer(doubts);
                 boolean isObserver = balancer != null && user.equals(name);
                 answers.accept(
-                    user, Payload.of(isObserver ? RequestQuery.markObserver(response) : response));
+                    user,
+                    Payload.of(
+                        isObserver
+                            ? RequestQuery.markObserver(response, TrafficQuery.NAME)
+                            : response));
               });
       return;
     }
-    if (request.name().equals(RequestQuery.NAME)) {
+    if (request.name().equals(TrafficQuery.NAME)) {
       Objects.requireNonNull(balancer)
-          .apply(RequestQuery.parse(request.payload().bytes()))
-          .ifPresent(
-              report -> answers.accept(name, Payload.of(RequestReport.payload(List.of(report)))));
+          .apply(TrafficQuery.parse(request.payload().bytes()))
+          .ifPresent(report -> answers.accept(name, Payload.of(report.payload())));
       return;
     }
     queries++;

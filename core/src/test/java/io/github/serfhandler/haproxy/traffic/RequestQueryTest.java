@@ -60,9 +60,9 @@ class RequestQueryTest {
   @Test
   void marksAResponseWithoutAddingADoubt() {
     byte[] plain = ReachabilityQuery.answer(List.of());
-    byte[] marked = RequestQuery.markObserver(plain);
-    assertThat(RequestQuery.isFromObserver(plain)).isFalse();
-    assertThat(RequestQuery.isFromObserver(marked)).isTrue();
+    byte[] marked = RequestQuery.markObserver(plain, RequestQuery.NAME);
+    assertThat(RequestQuery.isFromObserver(plain, RequestQuery.NAME)).isFalse();
+    assertThat(RequestQuery.isFromObserver(marked, RequestQuery.NAME)).isTrue();
     assertThat(ReachabilityQuery.doubts(marked)).isEmpty();
   }
 }

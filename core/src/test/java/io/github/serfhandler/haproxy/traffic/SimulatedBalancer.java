@@ -53,8 +53,12 @@ public final class SimulatedBalancer {
 
   /** Creates a load balancer that receives {@code rate} requests a second. */
   public SimulatedBalancer(int size, double rate) {
+    this("shop/web", size, rate);
+  }
+
+  public SimulatedBalancer(String service, int size, double rate) {
     this.rate = rate;
-    traffic = new ServiceTraffic("shop/web", /* isSticky= */ false);
+    traffic = new ServiceTraffic(service, /* isSticky= */ false);
     for (int i = 0; i < size; i++) {
       instances.add(Fixtures.instance("node" + i, "10.0.0." + (i + 1), 80));
       delayed.add(new ArrayDeque<>());

@@ -25,6 +25,7 @@ import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.InMemorySource;
 import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +39,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a source whose changes are published as rolling updates. The only other node sends scripted
@@ -49,6 +52,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   private final InMemorySource store = new InMemorySource();
   private BatchResponse answer = WORKS;
   private int queries;
+  private final List<Update> markers = new ArrayList<>();
 
   /** The keys whose values the other node does not accept. */
   private Set<String> rejected = Set.of();
@@ -98,7 +102,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
 
   @Override
   public void publish(Update update) {
-    throw new AssertionError("nothing is signed");
+    markers.add(update);
   }
 
   @Override
@@ -240,6 +244,45 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       node.leadRollouts();
       assertThat(node.content("shop/db")).isEqualTo("{\"a\":2}");
       assertThat(node.follower.problems()).isEmpty();
+    }
+  }
+
+  /** The other node has forgotten the failure, as it does if only a load balancer has seen it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void remembersAFailureAfterARestartAndOnOtherNodes(boolean isOtherNode) throws Exception {
+    answer = new BatchResponse(State.RETURNED, true, 0, 5, "shop/web is critical", true, false);
+    store.put("shop/db", "{\"a\":1}");
+    try (WatchingNode node = node(DeletePolicy.OFF)) {
+      node.receive("shop/db", 1, "{\"a\":0}");
+      node.list();
+      node.leadRollouts();
+    }
+    answer = WORKS;
+    store.put("shop/cache", "{\"a\":1}");
+    directory = isOtherNode ? Files.createDirectory(directory.resolve(".other")) : directory;
+    try (WatchingNode node = node(DeletePolicy.OFF)) {
+      if (isOtherNode) {
+        node.receive("shop/db", 1, "{\"a\":0}");
+        node.replica.apply(markers.get(0), "event");
+      }
+      node.receive("shop/cache", 1, "{\"a\":0}");
+      node.list();
+      node.leadRollouts();
+      assertThat(node.content("shop/db")).isEqualTo("{\"a\":0}");
+      assertThat(node.content("shop/cache")).isEqualTo("{\"a\":1}");
+      assertThat(node.follower.problems())
+          .singleElement()
+          .asString()
+          .contains("shop/web is critical");
+      assertThat(markers).hasSize(1);
+
+      // Once another value is published, the verdict is obsolete.
+      for (String value : List.of("{\"a\":2}", "{\"a\":1}")) {
+        node.report(store.put("shop/db", value));
+        node.leadRollouts();
+        assertThat(node.content("shop/db")).isEqualTo(value);
+      }
     }
   }
 

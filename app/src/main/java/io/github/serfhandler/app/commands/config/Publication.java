@@ -79,8 +79,8 @@ public final class Publication {
 
   /** The options of a command that publishes and also supports rolling updates. */
   static final List<Setting<?>> ROLLING_OPTIONS =
-      Stream.concat(
-              OPTIONS.stream(), Stream.of(RollingPublication.ROLLING, RollingPublication.SOAK))
+      Stream.of(OPTIONS, List.of(RollingPublication.ROLLING), RollingPublication.OPTIONS)
+          .<Setting<?>>flatMap(List::stream)
           .toList();
 
   /**
@@ -255,9 +255,7 @@ public final class Publication {
       throw new UsageException(
           "--rolling and --all-at-once are mutually exclusive; omit one of them");
     }
-    if (!isRolling && invocation.given(RollingPublication.SOAK).isPresent()) {
-      throw new UsageException("--soak requires --rolling; add --rolling, or omit --soak");
-    }
+    RollingPublication.checkOptions(invocation);
     return isRolling;
   }
 

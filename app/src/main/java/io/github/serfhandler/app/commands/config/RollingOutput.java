@@ -4,10 +4,12 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.cluster.rollout.BatchResponse.Evidence;
 import io.github.serfhandler.cluster.rollout.Rollout;
 import io.github.serfhandler.cluster.rollout.Rollout.Batch;
 import io.github.serfhandler.cluster.rollout.Rollout.FailedBatch;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
+import io.github.serfhandler.cluster.rollout.Verification;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
@@ -16,6 +18,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -38,7 +41,6 @@ final class RollingOutput implements RolloutCoordinator.Observer {
 
   private final ProgressThrottle progress = new ProgressThrottle();
 
-  private FailureRate allRequests = FailureRate.NONE;
   private boolean isAnnounced;
   private boolean hasFailed;
 
@@ -66,6 +68,11 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     cluster.warnIfForeign(node, ProductNodes.firstLine(answer));
   }
 
+  @Override
+  public void verificationFailed(List<String> output) {
+    output.forEach(line -> invocation.note("verify: " + line));
+  }
+
   /** Prints what has changed since the last step. */
   @Override
   public void changed(RolloutCoordinator lead) {
@@ -73,7 +80,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     announce(lead.update(), rollout);
     List<Batch> all = rollout.batches();
     all.subList(Math.min(printedBatches, all.size()), all.size())
-        .forEach(batch -> printHealthy(lead.update(), batch, lead.requests(batch)));
+        .forEach(batch -> printPassed(lead, batch));
     printedBatches = all.size();
     if (!hasFailed && rollout.failedBatch().isPresent()) {
       hasFailed = true;
@@ -113,26 +120,33 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                 seconds < 90 ? seconds + " s" : Math.round(seconds / 60.0) + " minutes"));
   }
 
-  private void printHealthy(Update update, Batch batch, FailureRate requests) {
-    allRequests = allRequests.plus(requests);
+  private void printPassed(RolloutCoordinator lead, Batch batch) {
+    FailureRate requests = lead.requests(batch);
+    boolean isUsed =
+        !Collections.disjoint(batch.nodes(), lead.rollout().nodesWith(Evidence::isUsed));
     long seconds = Duration.ofNanos(batch.took()).toSeconds();
     Collection<String> nodes = new TreeSet<>(batch.nodes());
     if (invocation.value(Rows.FORMAT)) {
       JsonObject.Builder line =
-          result(update, "works")
+          result(lead.update(), "works")
               .put("turn", batch.number())
               .put("nodes", JsonArray.ofTexts(List.copyOf(nodes)))
               .put("seconds", seconds)
               .put("requests", requests.total())
-              .put("failedRequests", requests.failed());
+              .put("failedRequests", requests.failed())
+              .put("verified", isUsed);
       print(batch.doubt().isEmpty() ? line : line.put("reason", batch.doubt()));
     } else {
       String doubt = batch.doubt().isEmpty() ? "" : "; however, " + batch.doubt();
       printBatch(
           batch.number(),
           nodes,
-          "healthy after %d s%s%s"
-              .formatted(seconds, requests.isEmpty() ? "" : ", " + requests + " failed", doubt));
+          "%s after %d s%s%s"
+              .formatted(
+                  isUsed ? "healthy" : "no reader of the value",
+                  seconds,
+                  requests.isEmpty() ? "" : ", " + requests + " failed",
+                  doubt));
     }
   }
 
@@ -162,25 +176,41 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     }
   }
 
-  void printPublished(Update update, Rollout rollout) {
-    int healthy =
-        rollout.stagedNodes().size(); // Nodes that failed before their batch do not count.
+  void printPublished(Update update, Rollout rollout, Verification verified) {
+    int staged = rollout.stagedNodes().size(); // Nodes that failed before their batch do not count.
+    FailureRate requests = verified.requests();
     if (invocation.value(Rows.FORMAT)) {
       print(
           result(update, "published")
-              .put("nodes", healthy)
-              .put("requests", allRequests.total())
-              .put("failedRequests", allRequests.failed()));
+              .put("nodes", staged)
+              .put("requests", requests.total())
+              .put("failedRequests", requests.failed())
+              .put("verified", verified.used() > 0)
+              .put("usedNodes", verified.used())
+              .put("checkedNodes", verified.checked())
+              .put("warnings", JsonArray.ofTexts(verified.gaps())));
+    } else if (verified.used() == 0) {
+      invocation.print(
+          "published %s: stored on %d of %d nodes, but unverified"
+              .formatted(update, staged, rollout.size()));
     } else {
       invocation.print(
-          allRequests.isEmpty()
-              ? "the health gate saw no requests through HAProxy, so it relied on the checks"
-              : "the health gate saw %d requests through HAProxy, of which %d failed"
-                  .formatted(allRequests.total(), allRequests.failed()));
+          "the value was used on %d of %d nodes, and health checks confirmed it on %d%s"
+              .formatted(
+                  verified.used(),
+                  staged,
+                  verified.checked(),
+                  verified.hasCommand() ? "; the verification command confirmed each batch" : ""));
       invocation.print(
-          "published %s: healthy on %d of %d nodes".formatted(update, healthy, rollout.size()));
+          requests.isEmpty()
+              ? "the health gate saw no requests through HAProxy"
+              : "the health gate saw %d requests through HAProxy, of which %d failed"
+                  .formatted(requests.total(), requests.failed()));
+      invocation.print(
+          "published %s: healthy on %d of %d nodes".formatted(update, staged, rollout.size()));
     }
-    if (healthy < rollout.size()) {
+    verified.gaps().forEach(invocation::warn);
+    if (staged < rollout.size()) {
       invocation.warn(
           "%s could not take part, and will get the version without a health gate; see: serf-handler config status"
               .formatted(Names.of(rollout.skippedNodes())));

@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
@@ -23,7 +24,9 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +49,23 @@ final class RollingPublication {
           ValueTypes.duration("1s", "1h"),
           Rollout.SOAK.toSeconds() + "s",
           "with --rolling, how long a batch must stay healthy before the next");
+
+  static final Setting<String> VERIFY =
+      Setting.option(
+          "--verify",
+          ValueTypes.freeText("COMMAND"),
+          null,
+          "with --rolling, a shell command that must succeed after each batch");
+
+  static final Setting<List<String>> ACCEPT =
+      Setting.option(
+          "--accept",
+          ValueTypes.texts("EFFECTS", ","),
+          null,
+          "with --rolling, intended effects, as PRODUCT/SERVICE:stopped, :errors, :4xx or :slow");
+
+  /** The options that require {@link #ROLLING}. */
+  static final List<Setting<?>> OPTIONS = List.of(SOAK, VERIFY, ACCEPT);
 
   private final RolloutCoordinator.Host host;
   private final ProductNodes cluster;
@@ -74,10 +94,56 @@ final class RollingPublication {
             invocation.value(SOAK),
             timeout,
             Factories.limits(invocation.settings()),
-            cluster.signer(answers));
+            cluster.signer(answers),
+            invocation
+                .given(VERIFY)
+                .map(command -> List.of("/bin/sh", "-c", command))
+                .orElse(List.of()),
+            accepted(invocation));
     Optional<Version> newest = answers.newest(key, Factories.trust(invocation.settings()));
     this.output = new RollingOutput(invocation, cluster, options.soak(), newest);
     this.maxNumber = newest.map(Version::number).orElse(0L) + NextVersion.MAX_STEP;
+  }
+
+  /** Checks the options of a rolling update before anything is sent. */
+  static void checkOptions(Invocation invocation) {
+    for (Setting<?> option : OPTIONS) {
+      if (!invocation.value(ROLLING) && invocation.given(option).isPresent()) {
+        throw new UsageException(
+            "%s requires --rolling; add --rolling, or omit %s".formatted(option, option));
+      }
+    }
+    if (invocation.given(VERIFY).filter(String::isBlank).isPresent()) {
+      throw new UsageException(
+          "--verify has an empty command, which would verify nothing; specify a command");
+    }
+    AcceptedEffects unused = accepted(invocation);
+  }
+
+  private static AcceptedEffects accepted(Invocation invocation) {
+    try {
+      return AcceptedEffects.parse(invocation.given(ACCEPT).orElse(List.of()));
+    } catch (IllegalArgumentException e) {
+      throw new UsageException("--accept: " + e.getMessage());
+    }
+  }
+
+  /** The service may be stopped already if the command resumes an update, so this is no error. */
+  private void warnOfUnknownServices(Invocation invocation) {
+    for (String entry : options.accepted().entries()) {
+      String service = AcceptedEffects.service(entry);
+      List<String> known =
+          host.catalog().nodes().stream()
+              .flatMap(node -> node.services().stream())
+              .map(one -> one.product() + "/" + one.service())
+              .distinct()
+              .toList();
+      if (!known.contains(service)) {
+        invocation.warn(
+            "--accept=%s has no effect, because no node has that service%s"
+                .formatted(entry, NameSuggestions.hint(service, known)));
+      }
+    }
   }
 
   /**
@@ -97,6 +163,7 @@ final class RollingPublication {
     RollingPublication publication =
         new RollingPublication(
             invocation, client, cluster, update.key(), timeout.orElse(Rollout.TIMEOUT));
+    publication.warnOfUnknownServices(invocation);
     // If a node has already staged the same content, resume that rolling update.
     long number = Math.max(update.version().number(), publication.highest(KeyStatus::trying));
     return publication.publish(
@@ -217,7 +284,7 @@ final class RollingPublication {
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
-    output.printPublished(update, lead.rollout());
+    output.printPublished(update, lead.rollout(), lead.verification());
     return ExitStatus.DONE;
   }
 
@@ -261,6 +328,8 @@ final class RollingPublication {
       }
     } catch (TooLongException e) {
       throw new FailedException(String.valueOf(e.getMessage()), e);
+    } finally {
+      lead.stopCommand();
     }
   }
 }

@@ -27,6 +27,10 @@ public final class UnusedSettings {
   private static final List<Need> NEEDS =
       List.of(
           new Need(
+              List.of(SettingsTable.WATCH_VERIFY),
+              List.of(SettingsTable.WATCH_ROLLING),
+              "watch.rolling is not set"),
+          new Need(
               List.of(SettingsTable.WATCH_DELETES, SettingsTable.WATCH_ROLLING),
               List.of(
                   SettingsTable.ETCD_ENDPOINTS, SettingsTable.WATCH_DIR, SettingsTable.WATCH_STORE),

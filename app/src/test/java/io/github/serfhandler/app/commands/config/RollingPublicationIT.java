@@ -132,7 +132,7 @@ class RollingPublicationIT {
         .contains("node2 rolled back to version 12");
     assertThat(program.err())
         .containsPattern(
-            "batch 1 of \\d staged on .*: waiting for node2 to become healthy: restarting")
+            "batch 1 of \\d staged on .*: waiting for node2 to pass the health gate: restarting")
         .endsWith(
             "\nserf-handler: shop/db version 13 was not published: the update failed on node2; on that node, see: journalctl -u serf-handler\n");
   }

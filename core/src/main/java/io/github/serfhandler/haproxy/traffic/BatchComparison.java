@@ -1,0 +1,352 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
+
+import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
+import io.github.serfhandler.haproxy.traffic.RequestReport.Finding;
+import io.github.serfhandler.haproxy.traffic.RequestReport.State;
+import io.github.serfhandler.haproxy.traffic.UpdateWatches.Batch;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the updated instances of one service with their past and with the other instances, for
+ * one query. Not thread-safe.
+ *
+ * <p>Each {@link Effect} is sought in these groups:
+ *
+ * <ul>
+ *   <li>The current batch.
+ *   <li>The first batch, the first two batches, and so on. A fault that takes a minute to show
+ *       appears in that order, whereas the outage of a shared database affects all instances at
+ *       once.
+ *   <li>For errors, also the instances outside the current batch, against their past alone. They
+ *       may depend on an updated instance of another service.
+ * </ul>
+ *
+ * <p>Windows from 3 s to 2 minutes are examined, so that a busy service is judged quickly and a
+ * quiet one at all. A regression is certain if it is significant and shows in each third of a
+ * window. It is dropped once a shorter window shows that it has ended, as after a cold start.
+ */
+final class BatchComparison {
+  private static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60, 120);
+
+  // How many seconds an effect must last to be certain.
+  private static final int LARGE_RISE_SECONDS = 3;
+  private static final int SMALL_RISE_SECONDS = 9;
+  private static final int LASTING_SECONDS = 30;
+
+  /** The mean response time from which requests pile up, rather than being slow. */
+  private static final double PILE_UP_SECONDS = 3;
+
+  /** An error rate that would have stood out if it had begun in one batch after another. */
+  private static final double OUTAGE_SHARE = 0.15;
+
+  /** Instances whose requests are added up. Each window is summed only once. */
+  private final class Group {
+    final List<InstanceTraffic> instances = new ArrayList<>();
+    final Map<Integer, RequestCounts> windows = new HashMap<>();
+    RequestCounts past = RequestCounts.NONE;
+    RequestCounts latest = RequestCounts.NONE;
+
+    RequestCounts last(int seconds) {
+      return windows.computeIfAbsent(
+          seconds, first -> Baseline.sum(instances, now - seconds * SECOND, now));
+    }
+  }
+
+  private final String service;
+  private final Batch current;
+  private final Baseline baseline;
+  private final AcceptedEffects accepted;
+  private final long now;
+  private final NavigableMap<Batch, Group> updated =
+      new TreeMap<>(Comparator.comparingInt(batch -> batch.number));
+  private final Group unchanged = new Group();
+  private final List<Regression> found = new ArrayList<>();
+  private Finding worst = Finding.NONE;
+  private FailureRate seen = FailureRate.NONE;
+
+  /**
+   * Groups the instances, and lets them {@linkplain InstanceTraffic#follow follow} the update.
+   *
+   * @param batches the batch of each updated node, by alias
+   */
+  BatchComparison(
+      String service,
+      Collection<InstanceTraffic> instances,
+      Map<String, Batch> batches,
+      Batch current,
+      Baseline baseline,
+      TrafficQuery query,
+      long now) {
+    this.service = service;
+    this.current = current;
+    this.baseline = baseline;
+    this.accepted = query.accepted();
+    this.now = now;
+    instances.stream()
+        .collect(Collectors.groupingBy(InstanceTraffic::alias))
+        .forEach(
+            (node, own) -> {
+              Batch batch = batches.get(node);
+              if (batch != null) {
+                add(node, own, batch, query.times().phase());
+              } else if (!baseline.wasOutlier(node)
+                  && own.stream().noneMatch(InstanceTraffic::isOutlier)) {
+                unchanged.instances.addAll(own);
+              }
+            });
+  }
+
+  private void add(
+      String node, List<InstanceTraffic> instances, Batch batch, RequestQuery.Phase phase) {
+    UpdatedNode times =
+        new UpdatedNode(
+            TimeUnit.NANOSECONDS.toMillis(now - batch.stagedAt),
+            TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt),
+            phase);
+    Baseline.Past past = baseline.of(node, instances, batch.stagedAt);
+    instances.forEach(one -> one.follow(times, now));
+    if (batch.equals(current)) {
+      seen = seen.plus(Baseline.sum(instances, batch.stagedAt, now).completed());
+    }
+    if (!past.wasOutlier()) {
+      Group group = updated.computeIfAbsent(batch, first -> new Group());
+      group.instances.addAll(instances);
+      group.past = group.past.plus(past.usual());
+      group.latest = group.latest.plus(past.latest());
+      instances.forEach(one -> addVerdict(one, times, past.usual()));
+    }
+  }
+
+  /** An ejected instance gets no requests that could be compared, so its verdict applies. */
+  private void addVerdict(InstanceTraffic one, UpdatedNode times, RequestCounts past) {
+    Finding finding = RequestReport.finding(one, times, past.completed(), now);
+    State state = finding.state();
+    if (state != State.NORMAL) {
+      RequestCounts all = one.history.between(times.stagedAt(now), now);
+      RequestCounts recent =
+          one.history.between(one.lastVerdictAt - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt);
+      Effect effect =
+          one.isHanging || recent.unanswered() > recent.completed().failed()
+              ? Effect.SLOW
+              : Effect.ERRORS;
+      if (accepted.contains(service, effect)) {
+        state = State.NORMAL;
+      } else if (effect == Effect.SLOW && one.isOutlier()) {
+        // A cold instance responds late, and one that hangs does not respond at all.
+        long begin = now - Math.min(now - times.warmAt(now), LASTING_SECONDS * SECOND);
+        boolean hangs =
+            times.warmMillis() >= LASTING_SECONDS * 1000L
+                && one.history.between(begin, now).succeeded() == 0;
+        found.add(
+            new Regression(
+                service,
+                one.alias(),
+                effect,
+                hangs,
+                effect.rate(all),
+                baseline.reference(effect, past),
+                FailureRate.NONE));
+        if (now - one.lastVerdictAt >= SMALL_RISE_SECONDS * SECOND) {
+          one.retrySoon();
+        }
+        state = State.UNDECIDED;
+      }
+    }
+    worst = worst.worse(new Finding(one.alias(), state, finding.rate()));
+  }
+
+  /** Returns the counts of the current batch; empty if there is nothing to report. */
+  Optional<RequestReport> report() {
+    Group batch = updated.getOrDefault(current, new Group());
+    int seconds = Math.max(0, age(current));
+    return seen.isEmpty() && worst.state() == State.NORMAL
+        ? Optional.empty()
+        : Optional.of(
+            new RequestReport(
+                service,
+                worst,
+                seen,
+                batch.last(seconds).completed(),
+                baseline.reference(Effect.ERRORS, batch.past),
+                last(outsideBatch(), seconds).completed()));
+  }
+
+  /** Returns the worst regression of each kind. */
+  List<Regression> regressions() {
+    for (Effect effect : Effect.values()) {
+      if (!accepted.contains(service, effect)) {
+        compare(effect);
+      }
+    }
+    Set<List<Object>> kinds = new HashSet<>();
+    found.sort(Regression.WORST_FIRST);
+    return found.stream()
+        .filter(one -> kinds.add(List.of(one.effect(), one.isServiceWide())))
+        .toList();
+  }
+
+  private void compare(Effect effect) {
+    for (Batch batch : updated.keySet()) {
+      List<Group> later = new ArrayList<>(updated.tailMap(batch, false).values());
+      later.add(unchanged);
+      new Comparison(effect, List.copyOf(updated.headMap(batch, true).values()), later)
+          .search(age(batch));
+    }
+    Group batch = updated.get(current);
+    if (batch != null && updated.size() > 1) {
+      new Comparison(effect, List.of(batch), outsideBatch()).search(age(current));
+    }
+    if (effect == Effect.ERRORS) {
+      new Comparison(effect, outsideBatch(), List.of()).search(age(current));
+    }
+  }
+
+  private List<Group> outsideBatch() {
+    List<Group> groups = new ArrayList<>(updated.headMap(current, false).values());
+    groups.add(unchanged);
+    return groups;
+  }
+
+  /** Returns the seconds since the warm-up of a batch has ended, which are negative until then. */
+  private int age(Batch batch) {
+    return (int) Math.floorDiv(now - batch.warmAt, SECOND);
+  }
+
+  private static RequestCounts last(List<Group> groups, int seconds) {
+    RequestCounts sum = RequestCounts.NONE;
+    for (Group group : groups) {
+      sum = sum.plus(group.last(seconds));
+    }
+    return sum;
+  }
+
+  /** The search for one effect in some instances. */
+  private final class Comparison {
+    private final Effect effect;
+    private final List<Group> own;
+
+    /** Empty for the comparison of the whole service with its past. */
+    private final List<Group> others;
+
+    private final FailureRate past;
+
+    Comparison(Effect effect, List<Group> own, List<Group> others) {
+      this.effect = effect;
+      this.own = own;
+      this.others = others;
+      past =
+          others.isEmpty()
+              ? effect.rate(baseline.service)
+              : baseline.reference(
+                  effect,
+                  own.stream()
+                      .map(group -> group.past)
+                      .reduce(RequestCounts.NONE, RequestCounts::plus));
+    }
+
+    /**
+     * Until there is a window after the warm-up, the warm-up can delay a batch, but not fail it.
+     */
+    void search(int age) {
+      int longest =
+          Math.min(Math.max(age, LARGE_RISE_SECONDS), age + (int) TrafficQuery.WARM_UP.toSeconds());
+      FailureRate normal = FailureRate.NONE;
+      for (int i = 0, seconds = 0; i < WINDOWS.size() && seconds < longest; i++) {
+        seconds = Math.min(WINDOWS.get(i), longest);
+        FailureRate rate = effect.rate(last(own, seconds));
+        if (!effect.isAbove(rate, past)) {
+          normal = rate;
+        } else if (rate.evidenceAbove(normal) < Effect.STRONG) {
+          examine(rate, seconds, /* isWarm= */ seconds <= age);
+        }
+      }
+    }
+
+    private void examine(FailureRate rate, int seconds, boolean isWarm) {
+      if (effect == Effect.SLOW && seconds < 2 * Effect.seconds(past)) {
+        return; // Long polls can all begin and end outside a short window.
+      }
+      FailureRate control = effect.rate(last(others, seconds));
+      if (control.isEmpty() && !others.isEmpty() && own.size() > 1) {
+        // All instances are updated, so the last requests with the old version must do.
+        if (effect == Effect.ERRORS
+            && third(own, seconds, 0).share() >= OUTAGE_SHARE
+            && hadRequests()) {
+          return;
+        }
+        control = effect.rate(own.get(own.size() - 1).latest);
+      }
+      double evidence = effect.evidence(rate, past, control);
+      if (evidence >= Effect.WEAK) {
+        boolean isCertain =
+            isWarm && evidence >= Effect.CERTAIN && isLasting(rate, seconds, evidence);
+        found.add(
+            new Regression(
+                service,
+                others.isEmpty() ? "" : mostAffected(seconds),
+                effect,
+                isCertain,
+                rate,
+                past,
+                control));
+      }
+    }
+
+    /** Returns whether at least two batches were in use, so that they could have differed. */
+    private boolean hadRequests() {
+      return own.stream().filter(group -> group.past.completed().total() > 0).count() > 1;
+    }
+
+    private boolean isLasting(FailureRate rate, int seconds, double evidence) {
+      int needed = rate.isFarAbove(past) ? LARGE_RISE_SECONDS : SMALL_RISE_SECONDS;
+      for (int i = 0; i < 3; i++) {
+        FailureRate part = third(own, seconds, i);
+        FailureRate control = third(others, seconds, i);
+        if (!effect.isAbove(part, past) || !effect.isAbove(part, control)) {
+          return false;
+        }
+        // Without other instances, only time tells a fault from a brief outage of a dependency.
+        needed = control.isEmpty() ? LASTING_SECONDS : needed;
+      }
+      return effect == Effect.SLOW ? pilesUp(seconds, evidence) : seconds >= needed;
+    }
+
+    /** A cold start gets better. A few long requests are sampled every second, and prove little. */
+    private boolean pilesUp(int seconds, double evidence) {
+      return seconds >= LASTING_SECONDS
+          && evidence >= Effect.STRONG * seconds
+          && Effect.seconds(third(own, seconds, 0))
+              >= Math.max(PILE_UP_SECONDS, Effect.seconds(third(own, seconds, 2)));
+    }
+
+    /** Returns one third of a window, numbered from 0 for the most recent. */
+    private FailureRate third(List<Group> groups, int seconds, int index) {
+      return effect.rate(
+          last(groups, seconds * (index + 1) / 3).minus(last(groups, seconds * index / 3)));
+    }
+
+    private String mostAffected(int seconds) {
+      return own.stream()
+          .flatMap(group -> group.instances.stream())
+          .max(
+              Comparator.comparingLong(
+                  one -> effect.rate(one.history.between(now - seconds * SECOND, now)).failed()))
+          .orElseThrow()
+          .alias();
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** A way in which a new configuration can make a service worse for its clients. */
+public enum Effect {
+  /** More requests fail: one percentage point more, and one and a half times the odds. */
+  ERRORS("errors"),
+  /** Most responses have a 4xx status, and far more than before. */
+  CLIENT_ERRORS("4xx"),
+  /** Requests wait four times as long on average, and about a tenth of a second longer. */
+  SLOW("slow");
+
+  // Levels of evidence. Chance reaches them in one of 40, 4,000 and 16 million comparisons.
+  public static final double WEAK = 2;
+  public static final double STRONG = 6;
+  public static final double CERTAIN = 14;
+
+  /** The evidence that one comparison may lack if its requests show nothing unusual. */
+  private static final double DISCOUNT = 5;
+
+  private final String word;
+
+  Effect(String word) {
+    this.word = word;
+  }
+
+  /** Returns the name of the effect in messages and in the option {@code --accept}. */
+  public String word() {
+    return word;
+  }
+
+  static Optional<Effect> of(String word) {
+    return Stream.of(values()).filter(one -> one.word.equals(word)).findAny();
+  }
+
+  /**
+   * Returns the requests that show this effect. For {@link #SLOW}, each second of waiting is a
+   * failure and each request a success, so that the odds are the mean response time in seconds
+   * (Little's law).
+   */
+  FailureRate rate(RequestCounts counts) {
+    long seconds = counts.waitMillis() / 1000;
+    return switch (this) {
+      case ERRORS -> counts.completed();
+      case CLIENT_ERRORS -> new FailureRate(counts.clientErrors(), counts.forClients().total());
+      case SLOW -> new FailureRate(seconds, seconds + counts.withUnanswered().total());
+    };
+  }
+
+  /** Returns the mean response time of a {@linkplain #rate rate} of {@link #SLOW}. */
+  static double seconds(FailureRate rate) {
+    return (double) rate.failed() / Math.max(1, rate.succeeded());
+  }
+
+  /** Returns whether a difference is large enough to matter. */
+  boolean isAbove(FailureRate own, FailureRate other) {
+    return switch (this) {
+      case ERRORS -> own.isAbove(other, 0.01, 1.5);
+      case CLIENT_ERRORS -> own.share() > 0.5 && own.isFarAbove(other);
+      case SLOW -> seconds(own) >= Math.max(4 * seconds(other), seconds(other) + 0.1);
+    };
+  }
+
+  /**
+   * Returns the {@linkplain FailureRate#evidenceAbove evidence} that instances are worse than both
+   * their past and the other instances; 0 if the difference is too small to matter. A comparison
+   * without requests is skipped, so the only instance of a service is judged by its past.
+   */
+  public double evidence(FailureRate own, FailureRate past, FailureRate others) {
+    if (!isAbove(own, past) || !isAbove(own, others)) {
+      return 0;
+    }
+    double evidence = own.evidenceAbove(past.plus(others));
+    if (!past.isEmpty()) {
+      evidence = Math.min(evidence, own.evidenceAbove(past) + (past.failed() == 0 ? DISCOUNT : 0));
+    }
+    if (!others.isEmpty()) {
+      boolean isUnchanged = others.evidenceAbove(past) < WEAK;
+      evidence = Math.min(evidence, own.evidenceAbove(others) + (isUnchanged ? DISCOUNT : 0));
+    }
+    return evidence;
+  }
+
+  /** Describes a comparison as the rest of a sentence that begins with "HAProxy saw". */
+  public String describe(String service, FailureRate own, FailureRate past, FailureRate others) {
+    String seen =
+        switch (this) {
+          case ERRORS -> "%s to %s fail".formatted(own, service);
+          case CLIENT_ERRORS -> "%s to %s get a 4xx status".formatted(own, service);
+          case SLOW -> "requests to %s wait %s on average".formatted(service, amount(own));
+        };
+    List<String> references = new ArrayList<>();
+    if (!past.isEmpty()) {
+      references.add(amount(past) + " before the update");
+    }
+    if (!others.isEmpty()) {
+      references.add(amount(others) + " at the other instances");
+    }
+    return references.isEmpty() ? seen : seen + ", against " + String.join(" and ", references);
+  }
+
+  private String amount(FailureRate rate) {
+    return this == SLOW ? String.format(Locale.ROOT, "%.2f s", seconds(rate)) : rate.toString();
+  }
+}

@@ -1,0 +1,113 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Sha256;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+
+/**
+ * A Serf query that tells load balancers about a batch of a rolling update, and asks for a {@link
+ * TrafficReport}. Immutable.
+ *
+ * <p>A load balancer remembers the updated nodes, and reports how many it has received. Each query
+ * carries only the next ones, so its size does not depend on the size of the cluster.
+ *
+ * @param update identifies the version, so that another coordinator can resume its update
+ * @param coordinator identifies the list of nodes to which {@code offset} refers
+ * @param batch the number of the batch; 0 before the first, to ask for possible canaries
+ * @param times the times of the batch as a whole
+ * @param offset the number of updated nodes that precede {@code nodes}
+ * @param nodes the {@linkplain #alias aliases} of up to {@link #MAX_NODES} nodes of the batch
+ */
+public record TrafficQuery(
+    String product,
+    String update,
+    String coordinator,
+    int batch,
+    UpdatedNode times,
+    int offset,
+    List<String> nodes,
+    AcceptedEffects accepted) {
+  /** The name of the query. */
+  public static final String NAME = "service_traffic";
+
+  /** The number of nodes that fit into one query. */
+  public static final int MAX_NODES = 32;
+
+  /** The time after a batch has become healthy in which its requests cannot fail the update. */
+  public static final Duration WARM_UP = Duration.ofSeconds(5);
+
+  private static final int ALIAS_LENGTH = 7;
+  private static final int MAX_NUMBER = 100_000;
+
+  public TrafficQuery {
+    nodes = List.copyOf(nodes);
+  }
+
+  /** Returns a short hash of a name. Two of 1,000 names collide in one of nine million clusters. */
+  public static String alias(String name) {
+    return Base64.getUrlEncoder()
+        .encodeToString(Sha256.of(name.getBytes(UTF_8)))
+        .substring(0, ALIAS_LENGTH);
+  }
+
+  /** Splits concatenated aliases. */
+  static List<String> aliases(JsonValue json) {
+    String text = json.asText();
+    return IntStream.range(0, text.length() / ALIAS_LENGTH)
+        .mapToObj(i -> text.substring(i * ALIAS_LENGTH, (i + 1) * ALIAS_LENGTH))
+        .toList();
+  }
+
+  static int number(JsonValue json) {
+    return (int) Math.max(0, Math.min(MAX_NUMBER, json.asLong()));
+  }
+
+  /** Returns the payload that {@link #parse} reads. */
+  public byte[] payload() {
+    return JsonObject.builder()
+        .put("p", product)
+        .put("u", update)
+        .put("i", coordinator)
+        .put("n", batch)
+        .put("s", times.stagedMillis())
+        .put("w", times.warmMillis())
+        .put("t", times.phase().name().toLowerCase(Locale.ROOT))
+        .put("o", offset)
+        .put("m", String.join("", nodes))
+        .put("a", JsonArray.ofTexts(accepted.entries()))
+        .build()
+        .compact()
+        .getBytes(UTF_8);
+  }
+
+  /**
+   * Parses a payload, which any member may have sent.
+   *
+   * @throws io.github.serfhandler.json.JsonException if it is invalid
+   */
+  public static TrafficQuery parse(byte[] payload) {
+    JsonObject json = JsonValue.parseMessage(payload).asObject();
+    return new TrafficQuery(
+        json.required("p").asText(),
+        json.required("u").asText(),
+        json.required("i").asText(),
+        number(json.required("n")),
+        new UpdatedNode(
+            RequestQuery.age(json.required("s"), 0),
+            RequestQuery.age(json.required("w"), -WARM_UP.toMillis()),
+            RequestQuery.phase(json.required("t").asText())),
+        number(json.required("o")),
+        aliases(json.required("m")),
+        new AcceptedEffects(
+            json.required("a").asArray().elements().stream().map(JsonValue::asText).toList()));
+  }
+}

@@ -1,0 +1,111 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A load balancer's response to a {@link TrafficQuery}. Nodes appear by their aliases. Immutable.
+ *
+ * <p>The load balancer judges all services itself, and the worst results come first. What does not
+ * fit into the response is therefore never worse than what does.
+ *
+ * @param known the number of updated nodes that the load balancer has received
+ * @param canaries before the first batch, some nodes of each service that get requests
+ * @param seen the requests to all services of the batch since it applied the version
+ * @param services the counts of the batch, which can be added to those of other load balancers
+ * @param isComplete whether all regressions and services have fitted
+ */
+public record TrafficReport(
+    int known,
+    List<String> canaries,
+    FailureRate seen,
+    List<Regression> regressions,
+    List<RequestReport> services,
+    boolean isComplete) {
+  public static final TrafficReport NONE = of(List.of());
+
+  /** The number of canaries that fit into a response. */
+  static final int MAX_CANARIES = 100;
+
+  /** The room for rows, besides the other fields, the node's name and Serf's header. */
+  private static final int MAX_BYTES = 700;
+
+  public TrafficReport {
+    canaries = List.copyOf(canaries);
+    regressions = regressions.stream().sorted(Regression.WORST_FIRST).toList();
+    services = services.stream().sorted(RequestReport.WORST_FIRST).toList();
+  }
+
+  /** Converts the response of an earlier release to a {@link RequestQuery}. */
+  public static TrafficReport of(List<RequestReport> services) {
+    return new TrafficReport(0, List.of(), seen(services), List.of(), services, true);
+  }
+
+  static FailureRate seen(List<RequestReport> services) {
+    return services.stream().map(RequestReport::seen).reduce(FailureRate.NONE, FailureRate::plus);
+  }
+
+  /** Returns the payload that {@link #parse} reads. */
+  public byte[] payload() {
+    List<JsonValue> counts = services.stream().map(RequestReport::json).toList();
+    List<JsonValue> worse =
+        fitting(
+            regressions.stream().map(Regression::json).toList(),
+            MAX_BYTES - (counts.isEmpty() ? 0 : size(counts.get(0))));
+    List<JsonValue> rows =
+        fitting(counts, MAX_BYTES - worse.stream().mapToInt(TrafficReport::size).sum());
+    return JsonObject.builder()
+        .put("known", known)
+        .put("canaries", String.join("", canaries))
+        .put("failed", seen.failed())
+        .put("total", seen.total())
+        .put("worse", JsonArray.of(worse))
+        .put("counts", JsonArray.of(rows))
+        .put(
+            "all", isComplete && worse.size() == regressions.size() && rows.size() == counts.size())
+        .build()
+        .compact()
+        .getBytes(UTF_8);
+  }
+
+  private static List<JsonValue> fitting(List<JsonValue> rows, int room) {
+    int count = 0;
+    for (int used = 0; count < rows.size() && used + size(rows.get(count)) <= room; count++) {
+      used += size(rows.get(count));
+    }
+    return rows.subList(0, count);
+  }
+
+  private static int size(JsonValue row) {
+    return row.compact().getBytes(UTF_8).length + 1;
+  }
+
+  /**
+   * Parses a response, which any member may have sent.
+   *
+   * @throws io.github.serfhandler.json.JsonException if it is invalid
+   */
+  public static TrafficReport parse(byte[] payload) {
+    JsonObject json = JsonValue.parseMessage(payload).asObject();
+    return new TrafficReport(
+        TrafficQuery.number(json.required("known")),
+        TrafficQuery.aliases(json.required("canaries")),
+        RequestReport.rate(List.of(json.required("failed"), json.required("total")), 0),
+        rows(json.required("worse"), Regression.FIELDS)
+            .flatMap(row -> Regression.parse(row).stream())
+            .toList(),
+        rows(json.required("counts"), RequestReport.FIELDS).map(RequestReport::parseRow).toList(),
+        json.required("all").asBoolean());
+  }
+
+  private static Stream<List<JsonValue>> rows(JsonValue json, int fields) {
+    return json.asArray().elements().stream()
+        .map(row -> row.asArray().elements())
+        .filter(row -> row.size() >= fields);
+  }
+}

@@ -1,0 +1,155 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
+
+import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/**
+ * What a load balancer remembers of the rolling updates in progress, to respond to each {@link
+ * TrafficQuery}. Thread-safe.
+ */
+public final class UpdateWatches {
+  // Any member can send queries. A coordinator notices a forgotten update, and sends its nodes
+  // again.
+  private static final int MAX_UPDATES = 16;
+  private static final int MAX_NODES = 10_000;
+  private static final long KEPT_NANOS = 300 * SECOND;
+
+  /** A batch, with its times on this node's clock. */
+  static final class Batch {
+    final int number;
+    final long stagedAt;
+
+    /** When the warm-up ends, which is in the future while a node is not healthy. */
+    long warmAt;
+
+    Batch(int number, long stagedAt) {
+      this.number = number;
+      this.stagedAt = stagedAt;
+    }
+  }
+
+  private static final class Watch {
+    final NavigableMap<Integer, Batch> batches = new TreeMap<>();
+    final Map<String, Batch> nodes = new HashMap<>();
+    final IdentityHashMap<ServiceTraffic, Baseline> baselines = new IdentityHashMap<>();
+    String coordinator = "";
+    int known;
+    long askedAt;
+
+    void add(TrafficQuery query, long now) {
+      askedAt = now;
+      known = query.coordinator().equals(coordinator) ? known : 0;
+      coordinator = query.coordinator();
+      if (query.offset() <= known && nodes.size() + batches.size() < MAX_NODES) {
+        Batch batch =
+            batches.computeIfAbsent(
+                query.batch(), number -> new Batch(number, query.times().stagedAt(now)));
+        batch.warmAt = now - TimeUnit.MILLISECONDS.toNanos(query.times().warmMillis());
+        query.nodes().forEach(node -> nodes.putIfAbsent(node, batch));
+        known = Math.max(known, query.offset() + query.nodes().size());
+      }
+    }
+  }
+
+  /** By update, least recently queried first. */
+  private final Map<String, Watch> watches = new LinkedHashMap<>(4, 0.75f, true);
+
+  /** Applies a query, and judges the services that this node's load balancers use. */
+  public synchronized TrafficReport report(
+      TrafficQuery query, List<ServiceTraffic> services, long now) {
+    if (query.batch() == 0) {
+      return new TrafficReport(
+          0, canaries(query, services, now), FailureRate.NONE, List.of(), List.of(), true);
+    }
+    watches
+        .values()
+        .removeIf(one -> now - one.askedAt > KEPT_NANOS || watches.size() > MAX_UPDATES);
+    Watch watch = watches.computeIfAbsent(query.update(), first -> new Watch());
+    watch.add(query, now);
+    if (watch.batches.isEmpty()) {
+      return TrafficReport.NONE;
+    }
+    List<Regression> regressions = new ArrayList<>();
+    List<RequestReport> reports = new ArrayList<>();
+    for (ServiceTraffic service : services) {
+      service.inspect(
+          instances -> {
+            if (isOfProduct(service, query)
+                || instances.stream().anyMatch(one -> watch.nodes.containsKey(one.alias()))) {
+              Baseline baseline =
+                  watch.baselines.computeIfAbsent(
+                      service,
+                      first ->
+                          new Baseline(instances, watch.batches.firstEntry().getValue().stagedAt));
+              BatchComparison comparison =
+                  new BatchComparison(
+                      service.service(),
+                      instances,
+                      watch.nodes,
+                      watch.batches.lastEntry().getValue(),
+                      baseline,
+                      query,
+                      now);
+              comparison.report().ifPresent(reports::add);
+              comparison.regressions().stream()
+                  .filter(one -> isOfProduct(service, query) || !one.isServiceWide())
+                  .forEach(regressions::add);
+            }
+          });
+    }
+    if (query.times().phase() == Phase.ROLLED_BACK) {
+      watches.remove(query.update());
+    }
+    return new TrafficReport(
+        watch.known, List.of(), TrafficReport.seen(reports), regressions, reports, true);
+  }
+
+  private static boolean isOfProduct(ServiceTraffic service, TrafficQuery query) {
+    return service.service().startsWith(query.product() + "/");
+  }
+
+  /** Takes nodes from each service alternately, and from the product's services first. */
+  private static List<String> canaries(
+      TrafficQuery query, List<ServiceTraffic> services, long now) {
+    List<List<String>> byService = new ArrayList<>();
+    for (ServiceTraffic service : services) {
+      service.inspect(
+          instances ->
+              byService.add(
+                  isOfProduct(service, query) ? 0 : byService.size(), busyNodes(instances, now)));
+    }
+    return IntStream.range(0, TrafficReport.MAX_CANARIES)
+        .boxed()
+        .flatMap(
+            i -> byService.stream().filter(nodes -> i < nodes.size()).map(nodes -> nodes.get(i)))
+        .distinct()
+        .limit(TrafficReport.MAX_CANARIES)
+        .toList();
+  }
+
+  /** Returns the nodes that serve at least a third as many requests as the busiest one. */
+  private static List<String> busyNodes(Collection<InstanceTraffic> instances, long now) {
+    Map<String, Long> served = new TreeMap<>();
+    for (InstanceTraffic one : instances) {
+      if (one.isUsable && !one.isOutlier()) {
+        served.merge(
+            one.alias(), one.history.between(now - 60 * SECOND, now).succeeded(), Long::sum);
+      }
+    }
+    long most = served.values().stream().reduce(1L, Math::max);
+    served.values().removeIf(count -> 3 * count < most);
+    return List.copyOf(served.keySet());
+  }
+}
