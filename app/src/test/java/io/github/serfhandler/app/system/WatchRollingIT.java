@@ -211,4 +211,33 @@ class WatchRollingIT {
     PackagedProgram unused = follower(nodes.get(leader));
     awaitEverywhere("\"n\": 2");
   }
+
+  /** No node sees this failure itself, so only the replicated verdict prevents another attempt. */
+  @Test
+  void anotherWatcherDoesNotRetryWhatTheVerificationCommandRejected() throws Exception {
+    write("{\"n\": 1}");
+    PackagedProgram other = agent(nodes.get(1), "");
+    Path calls = folder.resolve("calls");
+    PackagedProgram first =
+        agent(
+            nodes.get(0),
+            "watch: {dir: %s, rolling: on, verify: [/bin/sh, -c, 'echo secret $ROLLOUT_KEYS $ROLLOUT_BATCH $ROLLOUT_NODES | tee -a %s; exit 3']}\n"
+                .formatted(folder.resolve("tree"), calls));
+    awaitLastRun(1);
+    write("{\"n\": 2}");
+    String failure = "the verification command exited with status 3; correct the value";
+    first.awaitErr(failure);
+    assertThat(calls).content().matches("secret db 1 web[12]\n");
+    assertThat(first.err()).doesNotContain("secret db");
+    awaitLastRun(1);
+    List<Integer> runs = runs();
+
+    for (PackagedProgram daemon : List.of(first, other)) {
+      daemon.signal("TERM");
+      assertThat(daemon.status()).isZero();
+    }
+    PackagedProgram unused = agent(nodes.get(0), "");
+    follower(nodes.get(1)).awaitErr(failure);
+    assertThat(runs()).isEqualTo(runs);
+  }
 }
