@@ -2,6 +2,11 @@
 # Sourced by ./serf-handler: builds the program if it was never built or a source is newer.
 # Needs $home, $target, $stamp and environment.sh.
 
+# shellcheck source=scripts/partial-build.sh
+. "$home/scripts/partial-build.sh"
+# "./test CLASS" sets this to false, with which Maven compiles only the changed sources.
+compiles_all=true
+
 build() {
   if ! mkdir -p "$target" 2>/dev/null || [ ! -w "$target" ]; then
     say "not built yet, and $target is not writable; run once as the owner of the checkout: $home/serf-handler --version"
@@ -18,6 +23,7 @@ build() {
   fi
   say "building (this takes a minute or two; the first build also downloads libraries)"
   build_log=$target/build.log
+  [ "$compiles_all" = false ] || discard_partial_build
   # Until the new build is complete, events and the services of other users start the last one.
   if [ -f "$stamp" ]; then
     rm -rf "$target/last" "$target/last.new"
@@ -35,7 +41,8 @@ build() {
   # POSIX sh has no pipefail, so the status is the last line.
   {
     code=0
-    JAVA_HOME=$java_home mvn -B -Dstyle.color=never -Dquick -Dmaven.test.skip=true -f "$home/pom.xml" -pl app -am package 2>&1 9>&- || code=$?
+    JAVA_HOME=$java_home mvn -B -Dstyle.color=never -Dquick -Dmaven.test.skip=true \
+      -Dmaven.compiler.useIncrementalCompilation="$compiles_all" -f "$home/pom.xml" -pl app -am package 2>&1 9>&- || code=$?
     echo "status $code"
   } |
     tee "$build_log" | build_progress
@@ -48,7 +55,7 @@ build() {
   mv "$stamp.new" "$stamp"
   exec 9>&-
   # Optional: without the archive starts are slower.
-  if find_java jre; then
+  if [ "$compiles_all" = true ] && find_java jre; then
     "$home/scripts/make-archive" "$target" "$java_home" "$java_version" "$java_build" >/dev/null 2>&1 </dev/null || :
   fi
   if [ "$(id -u)" = 0 ]; then
@@ -58,7 +65,9 @@ build() {
   say "built in $(($(date +%s) - started)) s"
 }
 
+# Prints a file if the last build is out of date.
 newer_sources() {
+  if [ "$compiles_all" = true ] && built_partially "$stamp" built; then echo "$stamp"; fi
   find "$home/pom.xml" "$home"/*/pom.xml "$home/client/src/main" "$home/core/src/main" "$home/app/src/main" \
     -newer "$stamp" -print -quit 2>/dev/null
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Sourced by ./test: runs steps, records their results in target/test, and prints the summary. POSIX sh.
-# Needs $forks, $maven_options, environment.sh and testing.sh.
+# Needs $forks, $maven_options, $is_partial, environment.sh, partial-build.sh and testing.sh.
 
 results=target/test
 
@@ -12,6 +12,7 @@ begin() {
     say "another ./test is running in this checkout; wait for it, or use a second checkout"
     exit 1
   fi
+  if [ "$is_partial" ]; then begin_partial_build; else discard_partial_build; fi
   rm -rf "$results"
   mkdir "$results"
   started=$(date +%s)
@@ -68,6 +69,7 @@ maven_tests() {
     rm -rf "$module"/target/*-reports
     order_tests "$module"
   done
+  [ ! "$is_partial" ] || set -- "$@" -Dmaven.compiler.useIncrementalCompilation=false
   status=0
   maven "$@" -pl "$modules" -am -Dquick -Dunit.forks="$forks" -Dintegration.forks="$forks" \
     -Dfaults.skip="$(faults_skip)" -Dmaven.test.failure.ignore \
