@@ -1,7 +1,7 @@
 """Records the messages of serf-handler nodes in a private network namespace; see make-messages.
 
-capture.py FOLDER runs until SIGTERM, then writes a file for each message name to FOLDER. Of the messages
-that differ only in numbers, hashes and node names, it keeps the first.
+capture.py FOLDER [NAME...] runs until SIGTERM, then writes a file to FOLDER for each message name, or only for
+the given ones. Of the messages that differ only in numbers, hashes and node names, it keeps the first.
 """
 import base64
 import collections
@@ -144,7 +144,8 @@ def main():
             counts[name, kind] += 1
             lines[name].append(f"{kind} {node} {field(name, payload)}\n")
     for name, found in lines.items():
-        pathlib.Path(sys.argv[1], name + ".txt").write_text("".join(found))
+        if name in (sys.argv[2:] or lines):
+            pathlib.Path(sys.argv[1], name + ".txt").write_text("".join(found))
 
 
 main()

@@ -1,6 +1,7 @@
 package io.github.serfhandler.membership;
 
 import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
+import static io.github.serfhandler.testing.FrozenMessages.SEVENTH;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -82,12 +83,47 @@ class FrozenJoinTest {
     assertThat(token.products()).containsExactly("shop", "blog");
     assertThat(token.expiry())
         .isEqualTo(
-            Instant.parse(release == FIFTH ? "2026-12-29T05:44:49Z" : "2026-12-31T07:34:35Z"));
+            Instant.parse(
+                switch (release) {
+                  case FIFTH -> "2026-12-29T05:44:49Z";
+                  case SIXTH -> "2026-12-31T07:34:35Z";
+                  default -> "2027-01-01T19:18:11Z";
+                }));
     assertThat(release.readSetup("init/etc/serf-handler/cluster.json"))
         .contains("%016x".formatted(token.clusterId()));
     assertThat(token.isIssuedBy(keyring)).isTrue();
     assertThat(release.readSetup("invitation.txt").strip())
         .endsWith(tokenFor(token.members()).text());
+  }
+
+  @Test
+  void readsAndWritesATokenWithADnsName() {
+    assumeTrue(release.compareTo(SEVENTH) >= 0, "the seventh release added DNS names");
+    JoinToken named = tokenIn("invitation-host.txt", "init");
+    assertThat(named.members()).isEqualTo(token.members());
+    assertThat(named.hosts()).containsExactly(new JoinHost("serf.test", 7947));
+    assertThat(named.signing()).isEmpty();
+  }
+
+  @Test
+  void readsAndWritesATokenWithTrustedKeys() {
+    assumeTrue(release.compareTo(SEVENTH) >= 0, "the seventh release added trusted keys");
+    JoinToken trusting = tokenIn("invitation-trust.txt", "init-trust");
+    String keys = release.readSetup("trusted-keys.txt").strip();
+    assertThat(trusting.signing())
+        .contains(SigningPolicy.parse(keys, "%016x".formatted(trusting.clusterId())));
+    assertThat(trusting.members()).containsExactly(new InetSocketAddress("192.0.2.3", 7947));
+    assertThat(trusting.hosts())
+        .containsExactly(new JoinHost("serf.test", 7947), new JoinHost("lb.test", 8947));
+  }
+
+  /** Reads a token, and checks that its issuer accepts it and that its text stays the same. */
+  private JoinToken tokenIn(String file, String issuer) {
+    JoinToken read = JoinToken.parse(release.readSetup(file));
+    Keyring keys = Keyring.parse(release.readSetup(issuer + "/etc/serf-handler/keyring.json"));
+    assertThat(read.isIssuedBy(keys)).isTrue();
+    assertThat(release.readSetup(file).strip()).endsWith(read.text());
+    return read;
   }
 
   @Test

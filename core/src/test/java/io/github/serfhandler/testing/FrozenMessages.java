@@ -31,7 +31,9 @@ public enum FrozenMessages {
   /** The messages of commit 9a996c1f. */
   FIFTH,
   /** The messages of commit d91557dc. */
-  SIXTH;
+  SIXTH,
+  /** The messages of commit 6e763fcd. */
+  SEVENTH;
 
   /**
    * One captured message.

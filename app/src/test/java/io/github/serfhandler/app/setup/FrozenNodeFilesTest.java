@@ -14,6 +14,7 @@ import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.membership.NodeIdentity;
+import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.problem.Problem;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -29,16 +30,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads and writes the files of {@code init} and {@code join} in {@code compat/setup}. */
 @ParameterizedClass
-@ValueSource(strings = {"fifth", "sixth"})
+@ValueSource(strings = {"fifth", "sixth", "seventh"})
 class FrozenNodeFilesTest {
   private static final String KEEP_SERF = IncludedSerf.HOME + "/scripts/keep-serf";
 
   private final Path frozen;
   private final boolean isFifth;
+  private final boolean hasTrust;
   private final long clusterId;
 
   @TempDir Path root;
@@ -48,7 +51,13 @@ class FrozenNodeFilesTest {
   FrozenNodeFilesTest(String release) {
     frozen = Path.of("..", "compat", "setup", release);
     isFifth = release.equals("fifth");
-    clusterId = isFifth ? 0xfbccfb71daa18b85L : 0xa50e6b43432c9df1L;
+    clusterId =
+        switch (release) {
+          case "fifth" -> 0xfbccfb71daa18b85L;
+          case "sixth" -> 0xa50e6b43432c9df1L;
+          default -> 0x8a39f9f97c6c9210L;
+        };
+    hasTrust = !isFifth && !release.equals("sixth");
   }
 
   /** Copies the files that a command wrote, with their permissions. */
@@ -120,6 +129,42 @@ class FrozenNodeFilesTest {
                 /* isEphemeral= */ false,
                 Optional.empty()));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"init-trust, 192.0.2.3, false", "join-ephemeral, 192.0.2.4, true"})
+  void readsAndWritesTrustedKeysAndTheEphemeralOption(
+      String command, String address, boolean isEphemeral) throws Exception {
+    assumeTrue(hasTrust, "the seventh release added these options");
+    Machine machine = machineAfter(command);
+    NodeSetup setup = new NodeInstaller(machine).setup().orElseThrow();
+    String keys = Files.readString(frozen.resolve("trusted-keys.txt")).strip();
+    assertThat(setup.signing())
+        .contains(SigningPolicy.parse(keys, "%016x".formatted(setup.clusterId())));
+    assertThat(setup.isEphemeral()).isEqualTo(isEphemeral);
+    assertCommonFiles(machine, "eth0=" + address);
+  }
+
+  @Test
+  void keepsTheShutdownUnitOfAnEphemeralNode() throws Exception {
+    assumeTrue(hasTrust, "the seventh release added this unit");
+    Machine unused = machineAfter("join-ephemeral");
+    Machine machine =
+        new Machine(
+            root,
+            /* isRoot= */ true,
+            argv ->
+                Machine.local()
+                    .programs()
+                    .run(List.of("echo", argv.contains("is-active") ? "active" : "enabled")));
+    boolean hasChanges =
+        Transaction.run(
+            machine,
+            "test",
+            /* isDryRun= */ true,
+            line -> {},
+            transaction -> ShutdownUnit.apply(machine, transaction, /* isWanted= */ true));
+    assertThat(hasChanges).isFalse();
   }
 
   @Test
@@ -230,7 +275,7 @@ class FrozenNodeFilesTest {
     assertThat(machine.path(NodeFiles.SERF_UNIT_FILE))
         .content()
         .contains("RestartSec=9")
-        .containsOnlyOnce("Nice=");
+        .containsOnlyOnce("\nNice=");
   }
 
   @Test

@@ -34,6 +34,9 @@ final class OldNode implements AutoCloseable {
   /** Matches the timestamps (milliseconds since 1970) in the state of the mass-loss guard. */
   private static final String TIMES = "\\b1[0-9]{12}\\b";
 
+  /** Replaces the saved key index, which would have no effect once the clock has overtaken it. */
+  static final long KEY_INDEX = 2_000_000_000;
+
   private final FakeAgent serf = FakeAgent.start();
   private final Programs programs;
   private final Path folder;
@@ -48,7 +51,8 @@ final class OldNode implements AutoCloseable {
    *     fourth}, {@code r1} or {@code r3}, which have the service records of other nodes; or, since
    *     {@code fifth}, {@code r4}, which has containers and whose daemon was killed; or, since
    *     {@code sixth}, {@code r5}, which prefers its zone and has lost most nodes, or {@code r7},
-   *     which is a clone
+   *     which is a clone; or, since {@code seventh}, {@code r8}, which has the key-value API and a
+   *     Java handler
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -83,6 +87,10 @@ final class OldNode implements AutoCloseable {
       } else if (file.endsWith("checks.json")) {
         // Use the current boot ID, because announced states are discarded after a reboot.
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
+      } else if (file.endsWith("record.json")) {
+        text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
+      } else if (file.endsWith("key-index.json")) {
+        text = text.replaceFirst("[0-9]+", String.valueOf(KEY_INDEX));
       } else if (file.startsWith(file(".serf-handler/ttl-checks"))) {
         text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
         // The modification time is the time of the last report, which must be within the TTL.

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
@@ -39,7 +40,7 @@ class UpgradeIT {
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth"})
+  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth", "seventh"})
   void readsWhatIsStoredWithoutAnAgent(String version) throws IOException {
     for (String name : List.of("n1", "s1")) {
       try (OldNode node = new OldNode(programs, temp.resolve(name), version, name)) {
@@ -59,7 +60,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth"})
+  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth", "seventh"})
   void continuesWhatTheOldAgentsDid(String version) throws IOException {
     try (OldNode signed = new OldNode(programs, temp.resolve("s1"), version, "s1");
         OldNode node = new OldNode(programs, temp.resolve("n1"), version, "n1")) {
@@ -108,7 +109,7 @@ class UpgradeIT {
    * records.
    */
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
   void keepsRecordsAndCheckStates(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       Path expected = node.beside("expected/r1-services.json");
@@ -137,7 +138,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
   void keepsAFailedNodeCheckAndNodeMaintenance(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r3")) {
       PackagedProgram agent = restart(node);
@@ -149,7 +150,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
   void keepsAuthorsMessagesAndArchivedDeletions(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       String history = node.run("config", "history", "shop", "db", "--format=json");
@@ -164,7 +165,7 @@ class UpgradeIT {
 
   /** Docker is not running, so the containers are known only from the saved registrations. */
   @ParameterizedTest
-  @ValueSource(strings = {"fifth", "sixth"})
+  @ValueSource(strings = {"fifth", "sixth", "seventh"})
   void keepsTheJournalTtlReportsAndContainersAfterACrash(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r4")) {
       Path registrations = node.file(".serf-handler/registrations.json");
@@ -194,7 +195,7 @@ class UpgradeIT {
 
   /** Scripts read tables by position, so a new column must be the last. */
   @ParameterizedTest
-  @ValueSource(strings = {"fifth", "sixth"})
+  @ValueSource(strings = {"fifth", "sixth", "seventh"})
   void keepsTheOrderOfColumns(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       PackagedProgram agent = restart(node);
@@ -214,7 +215,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fifth", "sixth"})
+  @ValueSource(strings = {"fifth", "sixth", "seventh"})
   void writesTheSameBackup(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r4")) {
       assertContains(node.run("config", "export"), node.beside("expected/r4-backup.json"));
@@ -222,7 +223,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "sixth")
+  @ValueSource(strings = {"sixth", "seventh"})
   void readsAndContinuesTheHistory(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r5")) {
       List<JsonValue> printed = parsed(Files.readString(node.beside("expected/r5-changes.json")));
@@ -251,7 +252,7 @@ class UpgradeIT {
 
   /** The node prefers Berlin, where the mass-loss guard retains only unreachable web instances. */
   @ParameterizedTest
-  @ValueSource(strings = "sixth")
+  @ValueSource(strings = {"sixth", "seventh"})
   void keepsZonesAndUnreachableInstances(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r5")) {
       Path services = node.file("services.json");
@@ -275,7 +276,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "sixth")
+  @ValueSource(strings = {"sixth", "seventh"})
   void keepsTheReasonsOfDrainsAndTheOptionsForHaproxy(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r5")) {
       Files.delete(node.beside("r5-haproxy.cfg"));
@@ -292,7 +293,7 @@ class UpgradeIT {
 
   /** The original is not running, so only the saved identity shows that the node is a clone. */
   @ParameterizedTest
-  @ValueSource(strings = "sixth")
+  @ValueSource(strings = {"sixth", "seventh"})
   void remembersACloneADamagedFileAndAnExhaustedHeap(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r7")) {
       Path problems = node.file(".serf-handler/problems.json");
@@ -307,6 +308,77 @@ class UpgradeIT {
       assertThat(agent.terminate()).isZero();
       assertThat(node.putAside()).isEmpty();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "seventh")
+  void continuesAfterTheSavedKeyIndex(String version) throws IOException {
+    try (OldNode node = applicationNode(version)) {
+      PackagedProgram agent = node.startAgent().awaitErr("HTTP API listening");
+
+      JsonValue before = parsed(Files.readString(node.beside("expected/r8-key.json"))).get(0);
+      JsonValue now = parsed(node.get("/v1/kv/shop/db")).get(0);
+      assertThat(now.required("Value")).isEqualTo(before.required("Value"));
+      assertThat(now.required("ModifyIndex").asLong()).isGreaterThan(OldNode.KEY_INDEX);
+      assertNothingWasReported(agent, node);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "seventh")
+  void repeatsOnlyTheFailedCallOfAJavaHandler(String version) throws IOException {
+    try (OldNode node = applicationNode(version)) {
+      Path calls = Files.writeString(node.beside("changes.txt"), "");
+      PackagedProgram agent = node.startAgent();
+
+      awaitText(calls, "retried 1");
+      assertNothingWasReported(agent, node);
+      assertThat(calls).hasContent("retried 1");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "seventh")
+  void keepsACheckThatCannotRun(String version) throws IOException {
+    try (OldNode node = applicationNode(version)) {
+      PackagedProgram agent = restart(node, "cache");
+
+      assertChecks(node, "r8");
+      assertThat(node.file("services.json")).content().doesNotContain("odd");
+      assertNothingWasReported(agent, node);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "seventh")
+  void remembersThatAFailedNodeIsEphemeral(String version) throws IOException {
+    try (OldNode node = applicationNode(version)) {
+      String saved = Files.readString(node.file(".serf-handler/" + KnownNodes.FILE));
+      assertThat(KnownNodes.parse(JsonValue.parse(saved)).isEphemeral("e1")).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "seventh")
+  void endsTheDrainOfAShutdown(String version) throws IOException {
+    try (OldNode node = applicationNode(version)) {
+      for (String file : List.of("drained.json", "drain-owners.json", "drain-reasons.json")) {
+        Files.write(
+            node.file(".serf-handler/" + file),
+            Files.readAllBytes(Path.of("..", "compat", "setup", version, "shutdown", file)));
+      }
+      PackagedProgram agent = restart(node, "cache");
+
+      assertThat(node.runWithAnyStatus("checks").out()).contains("cache").doesNotContain("drained");
+      assertNothingWasReported(agent, node);
+    }
+  }
+
+  /** Returns the node r8, and lets its handler ({@code compat/ChangeLog.java}) succeed. */
+  private OldNode applicationNode(String version) throws IOException {
+    OldNode node = new OldNode(programs, temp, version, "r8");
+    Files.createFile(node.beside("may-change"));
+    return node;
   }
 
   private static PackagedProgram restart(OldNode node) throws IOException {

@@ -274,6 +274,7 @@ class FrozenStatusMessagesTest {
               case FOURTH -> "2026-12-26T13:48:28Z";
               case FIFTH -> "2026-12-28T05:47:03Z";
               case SIXTH -> "2026-12-30T07:57:09Z";
+              case SEVENTH -> "2026-12-31T19:20:53Z";
             });
     DownReasons reasons = reasons("m1", "by root");
     assertThat(

@@ -246,13 +246,15 @@ class FrozenRecordMessagesTest {
   @Test
   void acceptsARecordThatItsOwnerSendsUnasked() {
     assumeTrue(hasFormat(), "the sixth release added this");
+    // The capture keeps only one of the identical messages to all nodes.
+    String receiver = release == SIXTH ? "m2" : "m1";
     JsonObject offer =
-        receivedBy("m2").filter(json -> isRecordOf("m6", json)).findFirst().orElseThrow();
+        receivedBy(receiver).filter(json -> isRecordOf("m6", json)).findFirst().orElseThrow();
     assertThat(offer.member("id")).isEmpty();
     List<Member> members = release.members("members-at-the-end.json");
-    try (RecordExchange exchange = exchange("m2", members)) {
+    try (RecordExchange exchange = exchange(receiver, members)) {
       exchange.received(RecordMessage.write(offer));
-      exchange.updateMembers("m2", Catalog.of(members));
+      exchange.updateMembers(receiver, Catalog.of(members));
       assertThat(records.get("m6").orElseThrow().json()).isEqualTo(offer.required("record"));
     }
   }
