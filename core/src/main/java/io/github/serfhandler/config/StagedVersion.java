@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -11,27 +12,34 @@ import java.util.Set;
  * @param position the node's position in the update order
  * @param from the publishing node
  * @param fault why this content must not be retried automatically; empty if it may be retried
- * @param brokenBefore what was already unhealthy on this node before the version was staged
+ * @param baseline what the health of the node is compared with
  */
 public record StagedVersion(
-    Version version,
-    int batch,
-    String position,
-    String from,
-    String fault,
-    Set<String> brokenBefore) {
-  public StagedVersion {
-    brokenBefore = Set.copyOf(brokenBefore);
+    Version version, int batch, String position, String from, String fault, Baseline baseline) {
+
+  /**
+   * The state of the node before the version was staged. Immutable.
+   *
+   * @param broken what was already unhealthy
+   * @param instances the number of instances in rotation, by {@code PRODUCT/SERVICE}
+   * @param stopped the services that the version is meant to stop or reduce
+   */
+  public record Baseline(Set<String> broken, Map<String, Integer> instances, Set<String> stopped) {
+    public Baseline {
+      broken = Set.copyOf(broken);
+      instances = Map.copyOf(instances);
+      stopped = Set.copyOf(stopped);
+    }
   }
 
-  /** Creates a staged version with no fault and no pre-existing failures. */
+  /** Creates a staged version with no fault and an empty baseline. */
   public StagedVersion(Version version, int batch, String position, String from) {
-    this(version, batch, position, from, "", Set.of());
+    this(version, batch, position, from, "", new Baseline(Set.of(), Map.of(), Set.of()));
   }
 
-  /** Returns a copy with the failures that existed before the version was staged. */
-  public StagedVersion after(Set<String> broken) {
-    return new StagedVersion(version, batch, position, from, fault, broken);
+  /** Returns a copy with the state of the node before the version was staged. */
+  public StagedVersion after(Baseline before) {
+    return new StagedVersion(version, batch, position, from, fault, before);
   }
 
   /** Returns whether the node has rolled the version back and will never stage it again. */
@@ -41,6 +49,6 @@ public record StagedVersion(
 
   /** Returns a copy that is marked as rolled back, with the given fault. */
   public StagedVersion returned(String why) {
-    return new StagedVersion(version, 0, position, from, why, brokenBefore);
+    return new StagedVersion(version, 0, position, from, why, baseline);
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import io.github.serfhandler.config.StagedVersion.Baseline;
 import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -10,8 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -22,7 +25,7 @@ import java.util.stream.Collectors;
  */
 record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
   private static final long FORMAT = 1;
-  private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 128 * 1024;
+  private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 512 * 1024;
 
   /**
    * Maximum number of pre-existing failures to save. A node has only a few services, each with a
@@ -59,7 +62,10 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
             object.required("position").asText(),
             object.required("from").asText(),
             object.member("fault").map(JsonValue::asText).orElse(""),
-            object.member("broken").map(StagingFile::texts).orElse(Set.of()));
+            new Baseline(
+                object.member("broken").map(StagingFile::texts).orElse(Set.of()),
+                object.member("instances").map(StagingFile::counts).orElse(Map.of()),
+                object.member("stopped").map(StagingFile::texts).orElse(Set.of())));
     return Optional.of(new StagingFile(staged, content));
   }
 
@@ -67,6 +73,12 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
     return array.asArray().elements().stream()
         .map(JsonValue::asText)
         .collect(Collectors.toUnmodifiableSet());
+  }
+
+  private static Map<String, Integer> counts(JsonValue object) {
+    return object.asObject().members().entrySet().stream()
+        .collect(
+            Collectors.toMap(Map.Entry::getKey, one -> Math.toIntExact(one.getValue().asLong())));
   }
 
   byte[] bytes() {
@@ -81,10 +93,20 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
     if (!staged.fault().isEmpty()) {
       object.put("fault", staged.fault());
     }
-    if (!staged.brokenBefore().isEmpty()) {
+    Baseline baseline = staged.baseline();
+    if (!baseline.broken().isEmpty()) {
       object.put(
           "broken",
-          JsonArray.ofTexts(staged.brokenBefore().stream().sorted().limit(MAX_BROKEN).toList()));
+          JsonArray.ofTexts(baseline.broken().stream().sorted().limit(MAX_BROKEN).toList()));
+    }
+    if (!baseline.instances().isEmpty()) {
+      JsonObject.Builder counts = JsonObject.builder();
+      new TreeMap<>(baseline.instances())
+          .forEach((name, count) -> counts.put(name, count.longValue()));
+      object.put("instances", counts.build());
+    }
+    if (!baseline.stopped().isEmpty()) {
+      object.put("stopped", JsonArray.ofTexts(baseline.stopped().stream().sorted().toList()));
     }
     content.ifPresent(value -> object.put("content", value));
     return Checksum.add(object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);

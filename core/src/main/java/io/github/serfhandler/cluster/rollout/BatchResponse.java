@@ -1,7 +1,9 @@
 package io.github.serfhandler.cluster.rollout;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -86,11 +88,37 @@ public record BatchResponse(
           State.OTHER,
           State.REJECTED);
 
+  private static final int MIN_REASON = 20;
   private static final int MAX_REASON = 300;
+
+  /** What Serf's 1,024 bytes leave beside the other fields, its envelope and the node's name. */
+  private static final int MAX_REASON_BYTES = 640;
 
   /** Shortens the reason so that the response fits Serf's size limit. */
   public BatchResponse {
-    reason = SafeText.shorten(SafeText.replace(reason, ' '), MAX_REASON);
+    reason = shorten(reason, 0);
+  }
+
+  /** Shortens a reason so that the given number of ASCII characters can still be added. */
+  private static String shorten(String reason, int reserved) {
+    String safe = SafeText.replace(reason, ' ');
+    int length = Math.max(MIN_REASON, MAX_REASON - reserved);
+    String text = SafeText.shorten(safe, length);
+    while (length > MIN_REASON && encodedSize(text) > MAX_REASON_BYTES - reserved) {
+      length -= MIN_REASON / 2;
+      text = SafeText.shorten(safe, length);
+    }
+    return text;
+  }
+
+  private static int encodedSize(String text) {
+    return JsonArray.ofTexts(List.of(text)).compact().getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  /** Appends a remedy to a reason, which is shortened so that no response cuts the remedy off. */
+  static String withRemedy(Key key, String reason, String remedy) {
+    String added = key.name() + ": ...; " + remedy; // See join().
+    return shorten(reason, added.length()) + "; " + remedy;
   }
 
   /** Creates a response without evidence. */

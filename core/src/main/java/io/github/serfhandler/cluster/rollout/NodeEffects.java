@@ -2,6 +2,8 @@ package io.github.serfhandler.cluster.rollout;
 
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.StagedVersion;
+import io.github.serfhandler.config.StagedVersion.Baseline;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -14,8 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Observes whether a configuration change succeeds on this node: files are rendered, validated and
- * replaced, reloads and commands succeed, and then every health check passes. Needs no Serf agent.
- * Thread-safe.
+ * replaced, reloads and commands succeed, and then the {@link HealthGate} passes. Needs no Serf
+ * agent. Thread-safe.
  */
 public final class NodeEffects {
   private final ManagedFiles files;
@@ -39,7 +41,7 @@ public final class NodeEffects {
    */
   boolean canVerify(Key key) {
     return (hasRule.test(key) || files.dependsOn(key.toString()))
-        && unverifiableService().isEmpty();
+        && unverifiableService(service -> true).isEmpty();
   }
 
   /** Returns a message that names a drained service; empty if there is none. */
@@ -55,8 +57,11 @@ public final class NodeEffects {
    * Returns a message that names an unhealthy or drained service, which cannot verify a change;
    * empty if there is none.
    */
-  private String unverifiableService() {
+  private String unverifiableService(Predicate<String> isRelevant) {
     for (ServiceState service : services.services()) {
+      if (!isRelevant.test(service.service().product() + "/" + service.service().name())) {
+        continue;
+      }
       if (service.drained()) {
         return service.service() + " is drained";
       } else if (service.status() == HealthStatus.CRITICAL) {
@@ -66,8 +71,12 @@ public final class NodeEffects {
     return "";
   }
 
-  /** Starts observing a change that is about to be applied. */
-  Change before(Key key) {
+  /**
+   * Starts observing a change that is about to be applied.
+   *
+   * @param stopped the services that the change is meant to stop or reduce
+   */
+  Change before(Key key, Set<String> stopped) {
     HealthGate gate = services.newHealthGate();
     Set<String> broken = new HashSet<>(gate.brokenBefore());
     Progress progress = files.progress(key.toString());
@@ -75,16 +84,21 @@ public final class NodeEffects {
       broken.add(progress.reason());
     }
     broken.remove("");
-    return new Change(key.toString(), broken, gate);
+    return new Change(key.toString(), new Baseline(broken, gate.baseline(), stopped), gate);
   }
 
-  /**
-   * Resumes observing a change that an earlier process applied.
-   *
-   * @param brokenBefore see {@link Change#brokenBefore}
-   */
-  Change resume(Key key, Set<String> brokenBefore) {
-    return new Change(key.toString(), brokenBefore, services.newHealthGate(brokenBefore));
+  /** Resumes observing a change that an earlier process applied or rolled back. */
+  Change resume(Key key, StagedVersion staged) {
+    Baseline baseline = staged.baseline();
+    Change change =
+        new Change(
+            key.toString(),
+            baseline,
+            services.newHealthGate(baseline.broken(), baseline.instances()));
+    if (staged.isReturned()) {
+      change.undone();
+    }
+    return change;
   }
 
   /**
@@ -93,8 +107,13 @@ public final class NodeEffects {
    * @param reason a one-line description of what is unhealthy, without configuration values; empty
    *     if all is healthy. With {@link Effects#WORK}, it describes what was already unhealthy
    *     before the change
+   * @param service the missing or unhealthy service; empty if the reason is not about a service
    */
-  record Observation(Effects effects, String reason) {}
+  record Observation(Effects effects, String reason, String service) {
+    Observation(Effects effects, String reason) {
+      this(effects, reason, "");
+    }
+  }
 
   /**
    * Tracks the effects of one change. Failures that existed before the change are ignored. Not
@@ -102,23 +121,21 @@ public final class NodeEffects {
    */
   final class Change {
     private final String key;
-    private final Set<String> brokenBefore;
+    private final Baseline baseline;
     private final HealthGate gate;
     private boolean isDone;
 
-    private Change(String key, Set<String> brokenBefore, HealthGate gate) {
+    private Change(String key, Baseline baseline, HealthGate gate) {
       this.key = key;
-      this.brokenBefore = brokenBefore;
+      this.baseline = baseline;
       this.gate = gate;
+      gate.acceptStopped(baseline.stopped());
       files.setRolling(key, true);
     }
 
-    /**
-     * Returns the pre-existing failures that are ignored: failing checks, and the reason why files
-     * could not be generated.
-     */
-    Set<String> brokenBefore() {
-      return brokenBefore;
+    /** Returns what another process needs to resume the observation. */
+    Baseline baseline() {
+      return baseline;
     }
 
     /**
@@ -127,6 +144,7 @@ public final class NodeEffects {
      */
     void undone() {
       isDone = false;
+      gate.rolledBack();
     }
 
     /** Stops observing the change. */
@@ -149,7 +167,7 @@ public final class NodeEffects {
 
     Observation observe() throws InterruptedException {
       Progress progress = files.progress(key);
-      if (progress.hasFailed() && !brokenBefore.contains(progress.reason())) {
+      if (progress.hasFailed() && !baseline.broken().contains(progress.reason())) {
         return new Observation(Effects.FAILED, progress.reason() + brokenSince());
       }
       // File progress only matters until the change is done. Later, the same files may be updated
@@ -163,10 +181,11 @@ public final class NodeEffects {
       }
       HealthGate.Result result = gate.result();
       if (result.reason().isEmpty()) {
-        return new Observation(Effects.WORK, unverifiableService());
+        return new Observation(
+            Effects.WORK, unverifiableService(name -> !baseline.instances().containsKey(name)));
       }
       return new Observation(
-          result.isFailure() ? Effects.FAILED : Effects.PENDING, result.reason());
+          result.isFailure() ? Effects.FAILED : Effects.PENDING, result.reason(), result.service());
     }
   }
 }

@@ -306,7 +306,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     known.heardAt = now - Duration.ofMillis(silent).toNanos();
     known.participant.restore(staged, known.heardAt, now);
     if (known.participant.isStaged() || known.participant.isRollingBack(now)) {
-      known.change = effects.resume(key, staged.brokenBefore());
+      known.change = effects.resume(key, staged);
     }
     keys.put(key, known);
     if (known.participant.due(now) == Action.ROLL_BACK) {
@@ -559,9 +559,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private void stage(KeyRollout known, BatchQuery query, Set<Key> together)
       throws InterruptedException {
     Key key = query.key();
-    NodeEffects.Change change = effects.before(key);
+    NodeEffects.Change change = effects.before(key, Set.copyOf(query.stoppedServices()));
     try {
-      replica.stage(query.update(), known.participant.next(query).after(change.brokenBefore()));
+      replica.stage(query.update(), known.participant.next(query).after(change.baseline()));
       known.change = change;
       known.participant.onStaged(query, together.size() > 1, nanoTime.getAsLong());
       log.log(
@@ -663,6 +663,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     Action action = known.participant.observe(seen.effects(), seen.reason(), nanoTime.getAsLong());
     if (action == Action.NONE) {
       action = known.participant.due(nanoTime.getAsLong());
+    } else if (!seen.service().isEmpty()) {
+      String remedy = "if that is intended, add --accept=%s:stopped".formatted(seen.service());
+      known.participant.explain(BatchResponse.withRemedy(key, seen.reason(), remedy));
     }
     if (action == Action.ROLL_BACK) {
       rollBack(key, known);

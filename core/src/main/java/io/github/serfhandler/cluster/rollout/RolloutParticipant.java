@@ -320,8 +320,14 @@ public final class RolloutParticipant {
     if (effects != Effects.FAILED && !isLate) {
       return Action.NONE;
     }
-    fault = isJoint ? "" : what;
+    explain(what);
     return Action.ROLL_BACK;
+  }
+
+  /** Sets why the staged version has failed on this node. */
+  void explain(String why) {
+    reason = why;
+    fault = isJoint ? "" : why;
   }
 
   /**

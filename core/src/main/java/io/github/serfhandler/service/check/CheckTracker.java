@@ -58,6 +58,9 @@ public final class CheckTracker {
   /** How long an instance may take to follow the role change of another. */
   private static final long SWITCH_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /** The number of consecutive passing reports from which their rhythm is known. */
+  private static final int REGULAR_REPORTS = 4;
+
   private enum Phase {
     /** The service is new or was restarted, and the check has had no result since. */
     UNKNOWN,
@@ -135,6 +138,15 @@ public final class CheckTracker {
 
   /** The time between the last two results, in nanoseconds. */
   private long resultGap;
+
+  /** The number of consecutive successes, up to {@link #REGULAR_REPORTS}. */
+  private int successes;
+
+  /** The longest time between two of the consecutive successes, in nanoseconds. */
+  private long longestGap;
+
+  /** Whether a connection was refused, or the TTL has expired, since the last success. */
+  private boolean wasUnreachable;
 
   /** Whether the current status expires at the end of the next run. */
   private boolean isStatusProvisional;
@@ -332,6 +344,29 @@ public final class CheckTracker {
     return passedAt != null && passedAt - time >= 0;
   }
 
+  /** Records that the last failure was an expired TTL, and not a report. */
+  public void expired() {
+    wasUnreachable = true;
+  }
+
+  /** Returns whether the check fails because its service has stopped, as it does for a restart. */
+  public boolean isServiceGone() {
+    return wasUnreachable || (failingSince != null && quickRuns != null && !isPortOpen);
+  }
+
+  /** Returns whether the service used to report regularly, and has now missed a report. */
+  public boolean isOverdue(long now) {
+    return isTtl()
+        && successes == REGULAR_REPORTS
+        && longestGap >= QUICK_PAUSE_NANOS
+        && now - resultAt > longestGap + Math.max(longestGap / 2, TRANSIENT_PAUSE_NANOS);
+  }
+
+  /** Returns whether a report is overdue, or none has passed since the service was restarted. */
+  public boolean isSilent(long now) {
+    return isTtl() && (!hasSucceeded || isOverdue(now));
+  }
+
   /**
    * Schedules the next run within the given number of nanoseconds, even if the interval is longer.
    */
@@ -462,6 +497,7 @@ public final class CheckTracker {
 
   /** Applies the result of a run or a report. */
   void record(CheckResult result, Instant time, long now) {
+    wasUnreachable = result.fails() && (wasUnreachable || result.isRefused());
     QuickRuns runs = quickRuns;
     if (runs != null && isSettledAndHealthy() && runs.confirms(result, startedAt, now)) {
       portClosed(result, time, now);
@@ -531,6 +567,8 @@ public final class CheckTracker {
       return;
     }
     boolean fails = result.status() == HealthStatus.CRITICAL;
+    longestGap = fails || successes == 0 ? 0 : Math.max(longestGap, resultGap);
+    successes = fails ? 0 : Math.min(REGULAR_REPORTS, successes + 1);
     passedAt = fails ? passedAt : (Long) (spec.isActive() ? startedAt : now);
     hasJustRecovered = !fails && oppositeResults > 0 && isSettledAndHealthy();
     if (fails) {

@@ -40,9 +40,6 @@ final class CheckScheduler {
   /** Stagger between the first runs of two checks. */
   private static final long STAGGER_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** Maximum interval between runs while a health gate is evaluating a change. */
-  private static final long GATE_INTERVAL_NANOS = Duration.ofSeconds(3).toNanos();
-
   /** Time allowed for the daemon to start accepting TTL reports, in nanoseconds. */
   private static final long STARTUP_GRACE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -221,49 +218,6 @@ final class CheckScheduler {
     }
   }
 
-  /** Returns the checks that are currently pending or critical. */
-  Set<String> failing() {
-    Set<String> failing = new HashSet<>();
-    all()
-        .filter(check -> check.status().compareTo(HealthStatus.PENDING) >= 0)
-        .filter(check -> !check.mayBeTransient())
-        .forEach(check -> failing.add(name(check)));
-    return failing;
-  }
-
-  private static String name(CheckTracker check) {
-    return check.serviceId + " " + check.spec.id();
-  }
-
-  /**
-   * Evaluates the health gate for one service, and shortens the interval of its checks.
-   *
-   * @param except the checks to ignore, in the format returned by {@link #failing}
-   */
-  HealthGate.Result since(long time, Registration service, Set<String> except) {
-    for (CheckTracker check : service.checks.all()) {
-      // The target of an alias is evaluated separately.
-      if (!except.contains(name(check)) && check.spec.kind() != CheckKind.ALIAS) {
-        boolean hasPassed = check.hasPassedSince(time);
-        if (check.spec.isActive()) {
-          check.runWithin(nanoTime.getAsLong(), GATE_INTERVAL_NANOS);
-        }
-        if (check.status() == HealthStatus.CRITICAL) {
-          String output = check.state().output();
-          return new HealthGate.Result(
-              hasPassed && !check.mayBeTransient(GATE_INTERVAL_NANOS),
-              service + " is unhealthy" + (output.isEmpty() ? "" : ": " + output));
-        } else if (!hasPassed && check.state().problem().isEmpty()) {
-          return new HealthGate.Result(
-              false, "the check %s of %s has not passed yet".formatted(check.spec.id(), service));
-        }
-      }
-    }
-    return service.checks.isDelayed()
-        ? new HealthGate.Result(false, service + " is still announced as unhealthy")
-        : HealthGate.Result.HEALTHY;
-  }
-
   /**
    * Applies a status report for a ttl check.
    *
@@ -331,6 +285,7 @@ final class CheckScheduler {
         check.due = now + interval.toNanos();
         String reason = "no report for " + interval.toSeconds() + "s";
         isChanged |= record(check, CheckResult.of(HealthStatus.CRITICAL, reason), service);
+        check.expired();
         hasExpired = true;
       } else if (isDue) {
         check.start(now);

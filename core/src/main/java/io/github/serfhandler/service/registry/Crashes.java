@@ -3,8 +3,8 @@ package io.github.serfhandler.service.registry;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The recent crashes of containers. A crashed container is deregistered, so no failing check shows
@@ -16,14 +16,14 @@ final class Crashes {
 
   private static final long KEPT_NANOS = Duration.ofHours(1).toNanos();
 
-  private record Crash(long time, String reason) {}
+  private record Crash(String service, long time, String reason) {}
 
   /** The last crash of each service, by a key that differs from those of failing checks. */
   private final Map<String, Crash> last = new HashMap<>();
 
   void add(String service, String reason, long now) {
     last.values().removeIf(crash -> now - crash.time() > KEPT_NANOS);
-    last.put("crash:" + service, new Crash(now, reason));
+    last.put("crash:" + service, new Crash(service, now, reason));
   }
 
   /** Adds the services that have crashed recently to those that a gate ignores. */
@@ -36,11 +36,11 @@ final class Crashes {
         });
   }
 
-  /** Returns the reason of a crash at or after the given time. */
-  Optional<String> since(long time, Set<String> brokenBefore) {
+  /** Returns the reasons of the crashes at or after the given time, by service. */
+  Map<String, String> since(long time, Set<String> brokenBefore) {
     return last.entrySet().stream()
         .filter(one -> one.getValue().time() - time >= 0 && !brokenBefore.contains(one.getKey()))
-        .map(one -> one.getValue().reason())
-        .findFirst();
+        .map(Map.Entry::getValue)
+        .collect(Collectors.toMap(Crash::service, Crash::reason));
   }
 }

@@ -807,46 +807,13 @@ public final class LocalServices {
 
   /** Creates a health gate for a change that is about to be applied. */
   public synchronized HealthGate newHealthGate() {
-    Set<String> broken = registrations.checks.failing();
-    registrations.crashes.addRecent(broken, now());
-    return new HealthGate(this, broken);
+    return HealthGate.ofCurrentState(this, registrations, announcer);
   }
 
-  /** Resumes a health gate after a restart of the daemon; see {@link HealthGate#brokenBefore}. */
-  public HealthGate newHealthGate(Set<String> brokenBefore) {
-    return new HealthGate(this, brokenBefore);
-  }
-
-  /**
-   * Reruns all checks as after a restart of the services, and returns the current {@link
-   * System#nanoTime} value.
-   */
-  synchronized long rerunChecks() {
-    long now = nanoTime.getAsLong();
-    registrations.checked().forEach(one -> one.checks.restart(now));
-    changed();
-    return now;
-  }
-
-  /** See {@link Crashes#since}. */
-  synchronized Optional<String> crashSince(long time, Set<String> except) {
-    return registrations.crashes.since(time, except);
-  }
-
-  /** See {@link HealthGate#result}. */
-  synchronized HealthGate.Result gateResult(long time, Set<String> except) {
-    StateReport report = report();
-    for (Registration one : registrations.checked()) {
-      boolean hasFailedOver = report.isStandby(one) && failOpen.hasHealthyPeer(one);
-      if (drains.of(one).isPresent() || hasFailedOver) {
-        continue;
-      }
-      HealthGate.Result result = registrations.checks.since(time, one, except);
-      if (!result.reason().isEmpty()) {
-        return result;
-      }
-    }
-    return HealthGate.Result.HEALTHY;
+  /** Resumes a health gate after a restart of the daemon, with what it knew before the change. */
+  public synchronized HealthGate newHealthGate(
+      Set<String> brokenBefore, Map<String, Integer> baseline) {
+    return new HealthGate(this, registrations, announcer, brokenBefore, baseline);
   }
 
   /** Returns the checks of the node itself. */

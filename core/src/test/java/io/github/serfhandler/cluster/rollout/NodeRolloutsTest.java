@@ -57,6 +57,8 @@ class NodeRolloutsTest {
   /** A window for a batch that comes before this node's. */
   private static final Window OTHERS = new Window(Window.FIRST, "00", "00");
 
+  private static final String REMEDY = "; if that is intended, add --accept=shop/web:stopped";
+
   @TempDir Path folder;
 
   private final ManualClock clock = ManualClock.create();
@@ -226,7 +228,7 @@ class NodeRolloutsTest {
     node.step();
     BatchResponse answer = sendJointly(both, NOBODY);
     assertThat(answer.state()).isEqualTo(State.RETURNED);
-    assertThat(answer.reason()).isEqualTo("db: shop/web:8080 is unhealthy: says CRITICAL");
+    assertThat(answer.reason()).isEqualTo("db: shop/web:8080 is unhealthy: says CRITICAL" + REMEDY);
     assertThat(answer.isFaulty()).as("each may work alone").isFalse();
     assertShows(1);
     assertThat(web.file(folder)).hasContent("{\n    \"_version\": 1\n}");
@@ -244,7 +246,7 @@ class NodeRolloutsTest {
     assertShows(1);
     BatchResponse answer = send(2, ALL);
     assertThat(answer.state()).isEqualTo(State.RETURNED);
-    assertThat(answer.reason()).isEqualTo("shop/web:8080 is unhealthy: says CRITICAL");
+    assertThat(answer.reason()).isEqualTo("shop/web:8080 is unhealthy: says CRITICAL" + REMEDY);
     assertThat(answer.seconds()).isEqualTo(-1);
     assertShows(1);
     assertThat(log.visibleLines()).hasSize(2);
@@ -270,7 +272,8 @@ class NodeRolloutsTest {
     Files.delete(lock);
     node.step();
     assertShows(1);
-    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is unhealthy: says CRITICAL");
+    assertThat(send(2, ALL).reason())
+        .isEqualTo("shop/web:8080 is unhealthy: says CRITICAL" + REMEDY);
   }
 
   private void sendProgress(long number, Window window, long having) throws InterruptedException {

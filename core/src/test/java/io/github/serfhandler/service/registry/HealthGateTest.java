@@ -56,7 +56,7 @@ class HealthGateTest {
         .isEqualTo("the check http of shop/web:8080 has not passed yet");
     assertThat(run(0, FAILS)).isEqualTo(1);
     assertThat(proof.result())
-        .isEqualTo(new HealthGate.Result(false, "shop/web:8080 is unhealthy: 500"));
+        .isEqualTo(new HealthGate.Result(false, "shop/web:8080 is unhealthy: 500", "shop/web"));
     run(1, PASSES);
     assertThat(proof.result().reason()).isEmpty();
   }
@@ -80,7 +80,7 @@ class HealthGateTest {
     proof.begin();
     run(0, FAILS);
     assertThat(proof.result().reason()).isEmpty();
-    HealthGate all = services.newHealthGate(Set.of());
+    HealthGate all = services.newHealthGate(Set.of(), Map.of());
     all.begin();
     assertThat(all.result().reason()).contains("is unhealthy");
     services.drainer().drain("shop/web");

@@ -57,7 +57,7 @@ class MaskedOutputTest {
       CheckSpec disk =
           RegistrationBody.of("{\"TTL\":\"1h\"}".getBytes(UTF_8)).check("disk", "disk");
       services.registrar().addCheck("", disk, Owner.TRUSTED);
-      HealthGate proof = services.newHealthGate(Set.of());
+      HealthGate proof = services.newHealthGate(Set.of(), Map.of());
       proof.begin();
       assertThat(services.registrar().report(check, status, output)).isTrue();
       assertThat(services.start()).isEmpty(); // The alias check picks up the new state.
