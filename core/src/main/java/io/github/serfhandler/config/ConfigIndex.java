@@ -132,6 +132,9 @@ public final class ConfigIndex implements AutoCloseable {
     @Nullable ConfigIndex reader;
 
     long readAt;
+
+    /** {@link ValueReaders#changeSets} at that scan. */
+    long changeSets;
   }
 
   /**
@@ -196,11 +199,14 @@ public final class ConfigIndex implements AutoCloseable {
   private void refresh(String product, Product known) throws InterruptedException {
     long now = data.clock.millis();
     boolean follows = signal != null && known.reader != null && known.reader != this;
-    if (follows && Math.abs(now - known.readAt) < FOLLOW_MILLIS) {
+    // The other component may have refreshed only some keys of a change set so far.
+    long changeSets = data.store.readers().changeSets();
+    if (follows && changeSets == known.changeSets && Math.abs(now - known.readAt) < FOLLOW_MILLIS) {
       return;
     }
     known.reader = this;
     known.readAt = now;
+    known.changeSets = changeSets;
     List<Change> changes = new ArrayList<>();
     try {
       refresh(product, known, changes);

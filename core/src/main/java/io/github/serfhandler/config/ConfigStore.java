@@ -218,6 +218,7 @@ public final class ConfigStore {
 
   private final ConfigFiles files;
   private final ConfigLock lock;
+  private final ValueReaders readers = new ValueReaders();
   private final Clock clock;
   private volatile int history;
 
@@ -677,6 +678,11 @@ public final class ConfigStore {
   /** Returns the configuration directory. */
   public Path folder() {
     return files.confDir();
+  }
+
+  /** Returns the readers that pass values to applications from within this process. */
+  public ValueReaders readers() {
+    return readers;
   }
 
   /** Returns the limit on the number of keys on this node. */

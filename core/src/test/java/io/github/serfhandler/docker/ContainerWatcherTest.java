@@ -362,4 +362,22 @@ class ContainerWatcherTest {
     next.begin();
     assertThat(next.result().reason()).isEmpty();
   }
+
+  @Test
+  void aRollingUpdateWaitsForAStoppedContainer() throws IOException {
+    services.adopt(new ServiceTags(Map.of("products", "shop")));
+    add("web", 1);
+    follow("shop/web:1");
+    HealthGate gate = services.newHealthGate();
+    gate.begin();
+    engine.containers.clear();
+    engine.event("die", "web", "\"exitCode\": \"0\"");
+    awaitServices();
+    assertThat(gate.result().isFailure()).isFalse();
+    assertThat(gate.result().reason()).contains("0 of 1");
+    add("web", 2);
+    engine.event("start", "web", "");
+    awaitServices("shop/web:2");
+    assertThat(gate.result().reason()).isEmpty();
+  }
 }

@@ -11,6 +11,7 @@ import io.github.serfhandler.service.registry.HealthGate;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -36,12 +37,20 @@ public final class NodeEffects {
   }
 
   /**
-   * Returns whether this node can verify a change of the key: a file or a rule uses the key, and
-   * all local services are healthy and in rotation.
+   * Returns whether this node can verify a change of the key: a file, a rule or a watcher uses the
+   * key, and all local services are healthy and in rotation.
    */
-  boolean canVerify(Key key) {
-    return (hasRule.test(key) || files.dependsOn(key.toString()))
-        && unverifiableService(service -> true).isEmpty();
+  boolean canVerify(Key key, boolean isWatched) {
+    return (isWatched || uses(key)) && unverifiableService(service -> true).isEmpty();
+  }
+
+  private boolean uses(Key key) {
+    return hasRule.test(key) || files.dependsOn(key.toString());
+  }
+
+  /** See {@link ManagedFiles#setPaused}. */
+  void setPaused(boolean isPaused) {
+    files.setPaused(isPaused);
   }
 
   /** Returns a message that names a drained service; empty if there is none. */
@@ -124,6 +133,7 @@ public final class NodeEffects {
     private final Baseline baseline;
     private final HealthGate gate;
     private boolean isDone;
+    private boolean isUsed;
 
     private Change(String key, Baseline baseline, HealthGate gate) {
       this.key = key;
@@ -165,16 +175,40 @@ public final class NodeEffects {
           .orElse("");
     }
 
-    Observation observe() throws InterruptedException {
+    /**
+     * Returns what the health of the node is based on.
+     *
+     * @param isDelivered whether a handler or a client of the HTTP API has received the value
+     */
+    BatchResponse.Evidence evidence(boolean isDelivered) {
+      return new BatchResponse.Evidence(isUsed || isDelivered, gate.isChecked());
+    }
+
+    /** Returns what files, commands and programs still have to do; empty if they have finished. */
+    Optional<String> pendingWork() {
+      // File progress only matters until the change is done. Later, the same files may be updated
+      // for other changes in the cluster.
+      Progress progress = isDone ? Progress.DONE : files.progress(key);
+      return progress.isDone() || progress.hasFailed()
+          ? Optional.empty()
+          : Optional.of(progress.reason());
+    }
+
+    /**
+     * Returns the outcome so far.
+     *
+     * @param pendingWork the {@link #pendingWork} of any key that changes together with this one,
+     *     including this key
+     */
+    Observation observe(Optional<String> pendingWork) {
       Progress progress = files.progress(key);
       if (progress.hasFailed() && !baseline.broken().contains(progress.reason())) {
         return new Observation(Effects.FAILED, progress.reason() + brokenSince());
       }
-      // File progress only matters until the change is done. Later, the same files may be updated
-      // for other changes in the cluster.
-      if (!isDone && !progress.isDone() && !progress.hasFailed()) {
-        return new Observation(Effects.PENDING, progress.reason());
+      if (!isDone && pendingWork.isPresent()) {
+        return new Observation(Effects.PENDING, pendingWork.get());
       }
+      isUsed = isUsed || (progress.isDone() && uses(Key.parse(key)));
       if (!isDone) {
         isDone = true;
         gate.begin();

@@ -27,6 +27,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * versions and rolls them back. Thread-safe. The thread {@code config-turns} checks every second
  * whether each staged version is healthy and whether its publisher is still sending queries. That
  * check needs neither the Serf agent nor other nodes.
+ *
+ * <p>The keys of a {@link ChangeSet} are staged and rolled back together. While their value files
+ * are written one by one, everything that passes them to applications is paused.
  */
 public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private static final long STEP_NANOS = Duration.ofSeconds(1).toNanos();
@@ -88,6 +92,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
 
   @GuardedBy("this")
   private final Map<Key, KeyRollout> keys = new HashMap<>();
+
+  @GuardedBy("this")
+  private boolean isPaused;
 
   private final AtomicLong failures = new AtomicLong();
   private volatile BiConsumer<Key, String> history = (key, text) -> {};
@@ -287,6 +294,13 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       for (Map.Entry<Key, StagedVersion> staged : replica.store().staged().entrySet()) {
         restore(staged.getKey(), staged.getValue());
       }
+      // Roll back before files are rendered from the version and programs are started with them.
+      for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
+        RolloutParticipant participant = entry.getValue().participant;
+        if (participant.due(nanoTime.getAsLong()) == Action.ROLL_BACK) {
+          rollBackTogether(entry.getKey(), participant.reason(), "");
+        }
+      }
       // Content left behind by an earlier process or by a command.
       for (Key key : replica.store().offered()) {
         keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant())).offeredAt =
@@ -299,7 +313,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void restore(Key key, StagedVersion staged) throws InterruptedException {
+  private void restore(Key key, StagedVersion staged) {
     KeyRollout known = new KeyRollout(new RolloutParticipant());
     long now = nanoTime.getAsLong();
     long silent = Math.max(0, clock.millis() - replica.store().stagedTouchMillis(key));
@@ -307,12 +321,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     known.participant.restore(staged, known.heardAt, now);
     if (known.participant.isStaged() || known.participant.isRollingBack(now)) {
       known.change = effects.resume(key, staged);
+      replica.store().readers().track(key);
     }
     keys.put(key, known);
-    if (known.participant.due(now) == Action.ROLL_BACK) {
-      // Roll back before files are rendered from the version and programs are started with them.
-      rollBack(key, known);
-    }
   }
 
   @Override
@@ -326,7 +337,11 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       keys.values().removeIf(one -> isFull && one.participant.stagedVersion() == null);
       BatchQuery complete = withKeptContent(query);
       complete.parts().forEach(part -> recordPhase(part, message.note()));
-      answer = answer(complete, self);
+      try {
+        answer = answer(complete, self);
+      } finally {
+        resume();
+      }
     }
     worker.signal();
     return answer == null ? new byte[0] : answer.payload();
@@ -395,7 +410,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
     // The node comes earlier in the update order if it can verify a change of one of the keys.
     String position =
-        Window.position(self, query.key(), together.stream().anyMatch(effects::canVerify));
+        Window.position(self, query.key(), together.stream().anyMatch(this::canVerify));
     if (parts.isEmpty()) { // This node has none of the versions.
       return query.mustFetchContent()
           ? fetch(rollout(query.key()), query, position)
@@ -403,13 +418,49 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     }
     long ended = RollbackMarker.last(replica.store(), query.key(), query.version());
     Map<String, BatchResponse> answers = new TreeMap<>();
+    List<Key> unstaged = new ArrayList<>();
     for (BatchQuery part : parts) {
+      if (!rollout(part.key()).participant.isStaged()) {
+        unstaged.add(part.key());
+      }
       BatchResponse answer = answer(part, position, together, ended);
       if (answer != null) {
         answers.put(parts.size() == 1 ? "" : part.key().name(), answer);
       }
     }
-    return answers.isEmpty() ? null : BatchResponse.join(answers);
+    if (answers.isEmpty()) {
+      return null;
+    }
+    BatchResponse joined = BatchResponse.join(answers);
+    if (Set.of(State.REJECTED, State.OTHER, State.RETURNED).contains(joined.state())) {
+      for (Key key : unstaged) { // Applications must not get a part of the set.
+        rollBackTogether(key, joined.reason(), "");
+      }
+    }
+    return joined;
+  }
+
+  private boolean canVerify(Key key) {
+    return effects.canVerify(key, replica.store().readers().isWatched(key));
+  }
+
+  /** Hides changes of value files from applications until {@link #resume}. */
+  @GuardedBy("this")
+  private void pause() throws InterruptedException {
+    if (!isPaused) {
+      replica.store().readers().pause();
+      isPaused = true;
+      effects.setPaused(true);
+    }
+  }
+
+  @GuardedBy("this")
+  private void resume() {
+    if (isPaused) {
+      isPaused = false;
+      replica.store().readers().resume();
+      effects.setPaused(false);
+    }
   }
 
   /**
@@ -455,6 +506,10 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         && !answer.isNew()) {
       known.accept(query.progress(), nanoTime.getAsLong());
     }
+    if (answer != null && answer.state() == State.LENT && known.change != null) {
+      boolean isDelivered = replica.store().readers().wasDelivered(query.key(), query.version());
+      return answer.with(known.change.evidence(isDelivered));
+    }
     return answer == null ? null : answer.withDrained(effects.drained());
   }
 
@@ -496,6 +551,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     return query.updatedNodes() == 0 && query.window().keep() == null && !query.version().deleted();
   }
 
+  @GuardedBy("this")
   private @Nullable BatchResponse handle(
       KeyRollout known,
       BatchQuery query,
@@ -511,7 +567,11 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         && nanoTime.getAsLong() - stagesFrom < 0) {
       String reason = "the node has just started and is still syncing with other nodes";
       return new BatchResponse(State.FETCHING, position.startsWith(Window.FIRST), 0, -1, reason);
-    } else if (action == Action.TAKE) {
+    }
+    if (action != Action.NONE && together.size() > 1) {
+      pause();
+    }
+    if (action == Action.TAKE) {
       stage(known, query, together);
     } else if (action == Action.ROLL_BACK) {
       rollBack(query.key(), known);
@@ -560,6 +620,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       throws InterruptedException {
     Key key = query.key();
     NodeEffects.Change change = effects.before(key, Set.copyOf(query.stoppedServices()));
+    replica.store().readers().track(key);
     try {
       replica.stage(query.update(), known.participant.next(query).after(change.baseline()));
       known.change = change;
@@ -569,10 +630,46 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
           "staged %s %s in batch %d of a rolling update started on %s"
               .formatted(key, query.version(), query.batch(), query.from()));
     } catch (RejectedException | StoreException e) {
+      replica.store().readers().untrack(key);
       change.end();
       known.participant.rejected(String.valueOf(e.getMessage()));
       log.log(
           Level.WARNING, "cannot stage %s %s: %s".formatted(key, query.version(), e.getMessage()));
+    }
+  }
+
+  /**
+   * Rolls back a key, if it is staged, with all keys that were staged for the same update.
+   *
+   * @param service the missing or unhealthy service; may be empty
+   */
+  @GuardedBy("this")
+  private void rollBackTogether(Key failed, String reason, String service)
+      throws InterruptedException {
+    RolloutParticipant first = Objects.requireNonNull(keys.get(failed)).participant;
+    Map<Key, KeyRollout> set = new TreeMap<>(keys);
+    set.entrySet()
+        .removeIf(
+            one ->
+                !one.getKey().product().equals(failed.product())
+                    || !one.getValue().participant.isStagedWith(first));
+    boolean isFault = set.size() == 1 && !first.fault().isEmpty();
+    String remedy = "if that is intended, add --accept=%s:stopped".formatted(service);
+    boolean pauses = set.size() > 1 && !isPaused;
+    try {
+      if (pauses) {
+        pause();
+      }
+      for (Map.Entry<Key, KeyRollout> one : set.entrySet()) {
+        Key key = one.getKey();
+        String why = service.isEmpty() ? reason : BatchResponse.withRemedy(key, reason, remedy);
+        one.getValue().participant.explain(why, isFault);
+        rollBack(key, one.getValue());
+      }
+    } finally {
+      if (pauses) {
+        resume();
+      }
     }
   }
 
@@ -617,6 +714,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     boolean isBusy = false;
     List<RolloutProgress> heard = new ArrayList<>();
     List<Problem> found = new ArrayList<>();
+    observeAll();
     for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
       Key key = entry.getKey();
       KeyRollout known = entry.getValue();
@@ -628,10 +726,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       if (known.isOver()) {
         continue;
       }
-      known.forget(published(key), nanoTime.getAsLong());
-      if (known.change != null) {
-        observe(key, known, known.change);
-      }
+
       boolean isSilent = nanoTime.getAsLong() - known.heardAt >= ROLLBACK_NANOS;
       if (!known.end.isEmpty() && isSilent && !known.participant.isStaged()) {
         history.accept(key, known.end);
@@ -657,25 +752,52 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     }
   }
 
-  private void observe(Key key, KeyRollout known, NodeEffects.Change change)
+  @GuardedBy("this")
+  private void observeAll() throws InterruptedException {
+    Map<String, String> pendingWork = new HashMap<>(); // By product.
+    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
+      KeyRollout known = entry.getValue();
+      if (!known.isOver()) {
+        known.forget(published(entry.getKey()), nanoTime.getAsLong());
+      }
+      if (known.change != null) {
+        known
+            .change
+            .pendingWork()
+            .ifPresent(work -> pendingWork.put(entry.getKey().product(), work));
+      }
+    }
+    Set<String> rolledBack = new HashSet<>(); // The pending work of these products is outdated.
+    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
+      String product = entry.getKey().product();
+      NodeEffects.Change change = entry.getValue().change;
+      if (change != null && !rolledBack.contains(product)) {
+        Observation seen = change.observe(Optional.ofNullable(pendingWork.get(product)));
+        if (react(entry.getKey(), entry.getValue(), change, seen) == Action.ROLL_BACK) {
+          rolledBack.add(product);
+        }
+      }
+    }
+  }
+
+  @GuardedBy("this")
+  private Action react(Key key, KeyRollout known, NodeEffects.Change change, Observation seen)
       throws InterruptedException {
-    Observation seen = change.observe();
-    Action action = known.participant.observe(seen.effects(), seen.reason(), nanoTime.getAsLong());
-    if (action == Action.NONE) {
-      action = known.participant.due(nanoTime.getAsLong());
-    } else if (!seen.service().isEmpty()) {
-      String remedy = "if that is intended, add --accept=%s:stopped".formatted(seen.service());
-      known.participant.explain(BatchResponse.withRemedy(key, seen.reason(), remedy));
+    long now = nanoTime.getAsLong();
+    if (known.participant.observe(seen.effects(), seen.reason(), now) == Action.ROLL_BACK) {
+      rollBackTogether(key, seen.reason(), seen.service());
+      return Action.ROLL_BACK;
+    } else if (known.participant.due(now) == Action.ROLL_BACK) {
+      rollBackTogether(key, known.participant.reason(), "");
+      return Action.ROLL_BACK;
     }
-    if (action == Action.ROLL_BACK) {
-      rollBack(key, known);
-    }
-    boolean isOver =
-        seen.effects() == Effects.WORK || !known.participant.isRollingBack(nanoTime.getAsLong());
-    if (!known.participant.isStaged() && isOver && action == Action.NONE) {
+    boolean isOver = seen.effects() == Effects.WORK || !known.participant.isRollingBack(now);
+    if (!known.participant.isStaged() && isOver) {
       known.change = null;
+      replica.store().readers().untrack(key);
       change.end();
     }
+    return Action.NONE;
   }
 
   @Override

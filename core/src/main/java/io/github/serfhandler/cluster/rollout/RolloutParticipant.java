@@ -162,6 +162,15 @@ public final class RolloutParticipant {
     return stagedVersion != null && !stagedVersion.isReturned();
   }
 
+  /** Returns whether this key and another of the same product are staged for the same update. */
+  boolean isStagedWith(RolloutParticipant other) {
+    return stagedVersion != null
+        && other.stagedVersion != null
+        && isStaged()
+        && other.isStaged()
+        && stagedVersion.version().number() == other.stagedVersion.version().number();
+  }
+
   /**
    * Processes a query from a publisher.
    *
@@ -289,6 +298,7 @@ public final class RolloutParticipant {
    */
   void onStaged(BatchQuery query, boolean joint, long now) {
     isJoint = joint;
+    fault = "";
     stagedVersion = next(query);
     healthySince = null;
     pendingSince = now;
@@ -320,14 +330,18 @@ public final class RolloutParticipant {
     if (effects != Effects.FAILED && !isLate) {
       return Action.NONE;
     }
-    explain(what);
+    fault = isJoint ? "" : what;
     return Action.ROLL_BACK;
   }
 
-  /** Sets why the staged version has failed on this node. */
-  void explain(String why) {
+  /**
+   * Sets why the node is about to roll the staged version back on its own.
+   *
+   * @param isFault whether this content is known to be the cause
+   */
+  void explain(String why, boolean isFault) {
     reason = why;
-    fault = isJoint ? "" : why;
+    fault = isFault ? why : "";
   }
 
   /**

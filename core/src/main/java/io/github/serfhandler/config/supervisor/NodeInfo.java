@@ -26,13 +26,15 @@ import java.util.stream.Collectors;
  * @param slots this node's time slot for each product, in millionths of a {@code spread}
  * @param rollingKeys the keys that currently have a rolling update in progress
  * @param localServices the services that this node runs, as {@code PRODUCT/SERVICE}
+ * @param isPaused whether the daemon is writing keys that change together
  */
-record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> localServices) {
+record NodeInfo(
+    Map<String, Long> slots, Set<String> rollingKeys, Set<String> localServices, boolean isPaused) {
   static final String FILE = "run.json";
 
   private static final long SLOT_SCALE = 1_000_000;
 
-  static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys) {
+  static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys, boolean isPaused) {
     Map<String, Long> slots = new TreeMap<>();
     for (String product : snapshot.subscription().products()) {
       slots.put(
@@ -45,7 +47,7 @@ record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> lo
             node ->
                 node.services()
                     .forEach(one -> localServices.add(one.product() + "/" + one.service())));
-    return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices);
+    return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices, isPaused);
   }
 
   /**
@@ -63,6 +65,7 @@ record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> lo
             .put("slots", parts.build())
             .put("turns", JsonArray.ofTexts(List.copyOf(rollingKeys)))
             .put("own", JsonArray.ofTexts(List.copyOf(localServices)))
+            .put("paused", isPaused)
             .build()
             .indented()
         + "\n";
@@ -86,7 +89,11 @@ record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> lo
         .asObject()
         .members()
         .forEach((product, part) -> slots.put(product, part.asLong()));
-    return new NodeInfo(slots, texts(json.required("turns")), texts(json.required("own")));
+    return new NodeInfo(
+        slots,
+        texts(json.required("turns")),
+        texts(json.required("own")),
+        json.member("paused").map(JsonValue::asBoolean).orElse(false));
   }
 
   private static Set<String> texts(JsonValue array) {

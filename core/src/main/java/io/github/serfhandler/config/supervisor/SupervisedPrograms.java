@@ -53,6 +53,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   private long readAt = System.nanoTime() - CACHE_NANOS;
   private @Nullable Snapshot snapshot;
   private boolean isWritten;
+  private boolean isPaused;
 
   /** Creates the object without any I/O. */
   public SupervisedPrograms(Path confDir, FileStore store, System.Logger log) {
@@ -74,7 +75,7 @@ public final class SupervisedPrograms implements KeyWatchers {
     if (!folder.toFile().exists()) {
       isWritten = false;
     } else if (!isWritten && snapshot != null) {
-      nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys).text());
+      nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys, isPaused).text());
       isWritten = true;
     }
   }
@@ -82,6 +83,13 @@ public final class SupervisedPrograms implements KeyWatchers {
   @Override
   public synchronized void setRolling(String key, boolean takes) {
     isWritten &= !(takes ? rollingKeys.add(key) : rollingKeys.remove(key));
+    writeStatus();
+  }
+
+  @Override
+  public synchronized void setPaused(boolean pauses) {
+    isPaused = pauses;
+    isWritten = false;
     writeStatus();
   }
 

@@ -246,11 +246,12 @@ public final class Supervisor {
   private boolean watch(Values given) throws InterruptedException {
     RestartPlan plan = new RestartPlan(given);
     for (child.await(POLL); child.isRunning(); child.await(POLL)) {
-      if (System.nanoTime() - pausedUntil >= 0) {
+      // Read this before the values, so that the values are complete when a pause has ended.
+      Optional<NodeInfo> nodeInfo = NodeInfo.read(store, confDir);
+      if (System.nanoTime() - pausedUntil >= 0 && !isPaused(nodeInfo)) {
         refresh();
       }
       Values now = Objects.requireNonNull(values);
-      Optional<NodeInfo> nodeInfo = NodeInfo.read(store, confDir);
       Predicate<ServiceName> isRelevant =
           name ->
               options.services().isPresent()
@@ -258,6 +259,7 @@ public final class Supervisor {
                       .filter(known -> !known.localServices().contains(name.toString()))
                       .isPresent();
       if (plan.isDue(now, isRelevant, slot(nodeInfo), System.nanoTime())
+          && !isPaused(nodeInfo)
           && !child.isShuttingDown()
           && (options.signal().isPresent() || canRestart(now))) {
         if (options.signal().isEmpty()) {
@@ -287,6 +289,10 @@ public final class Supervisor {
       }
     }
     return false;
+  }
+
+  private static boolean isPaused(Optional<NodeInfo> nodeInfo) {
+    return nodeInfo.filter(NodeInfo::isPaused).isPresent();
   }
 
   private Duration slot(Optional<NodeInfo> nodeInfo) {
@@ -329,7 +335,9 @@ public final class Supervisor {
       // Read this before refreshing the values, so that no change is missed.
       isStaged = isInRollingUpdate(NodeInfo.read(store, confDir));
       refresh();
-      if (!Objects.requireNonNull(values).config().equals(given.config())) {
+      if (!Objects.requireNonNull(values).config().equals(given.config())
+          && !isPaused(NodeInfo.read(store, confDir))) {
+        refresh(); // A pause may have ended since the values were read.
         return true;
       }
     }

@@ -210,7 +210,8 @@ final class FileGroup {
     long now = context.now();
     long wait =
         Math.min(
-            updates.remaining(now), command == null ? WorkerThread.NEVER : command.remaining());
+            context.groups.isPaused(this) ? WorkerThread.NEVER : updates.remaining(now),
+            command == null ? WorkerThread.NEVER : command.remaining());
     for (LiveProgram program : programs) {
       wait = Math.min(wait, program.remaining(now));
     }
@@ -243,7 +244,7 @@ final class FileGroup {
   private boolean updateFiles() throws InterruptedException {
     Snapshot snapshot = wanted;
     long begin = context.now();
-    if (snapshot == null || !updates.poll(begin)) {
+    if (snapshot == null || context.groups.isPaused(this) || !updates.poll(begin)) {
       return false;
     }
     // Only large files use the pool, which may mean waiting.

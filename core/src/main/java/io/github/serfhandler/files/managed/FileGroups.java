@@ -34,6 +34,7 @@ final class FileGroups {
   private volatile @Nullable Long heldUntil;
 
   private volatile boolean isFinishing;
+  private volatile boolean isPaused;
 
   /** The total number of steps that all groups have completed. */
   private final AtomicLong steps = new AtomicLong();
@@ -113,9 +114,27 @@ final class FileGroups {
     boolean unused = takes ? rollingKeys.add(key) : rollingKeys.remove(key);
   }
 
+  /** See {@link ManagedFiles#setPaused}. */
+  void setPaused(boolean pauses) {
+    isPaused = pauses;
+    if (!pauses) {
+      all.forEach(FileGroup::requestRecheck);
+    }
+  }
+
+  /** Returns whether the files of a group must wait for the remaining keys of a change set. */
+  boolean isPaused(FileGroup group) {
+    return isPaused && rollingKeys.stream().anyMatch(group::dependsOn);
+  }
+
+  /** Returns whether a rolling update of one of the keys has not reached all its files yet. */
+  boolean isPartlyApplied(Set<String> keys) {
+    return isAnyRolling(keys) && (isPaused || areUpdating(rollingKeys));
+  }
+
   /** Returns whether any of the keys is being distributed by a rolling update. */
   boolean isAnyRolling(Set<String> keys) {
-    return keys.stream().anyMatch(rollingKeys::contains);
+    return rollingKeys.stream().anyMatch(key -> GroupFile.includes(keys, key));
   }
 
   /** Wakes the commands that are waiting for a file. Called after a file was updated. */

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A burst of changes is coalesced into one run. Restart commands keep a minimum interval
  *       between runs.
- *   <li>Files that depend on the same configuration are updated before the command runs.
+ *   <li>Files that depend on the same configuration are updated before the command runs. In a
+ *       rolling update, so are the files of all keys that change together.
  *   <li>If such a file cannot be updated, rules are not notified of its keys until it can, but they
  *       are notified of all other keys. The reload of another file does not wait, because it may
  *       also carry membership changes.
@@ -298,6 +299,9 @@ final class GroupCommand {
     waitsForFile =
         groups.areHeld()
             || groups.areUpdating(keys)
+            || groups.isPartlyApplied(keys)
+            // Another key of a change set may have arrived since the changes were read.
+            || (reported && groups.isAnyRolling(keys))
             || isAwaitingRestartedService(snapshot)
             || (request == null && !changed.isEmpty() && groups.outdated(changed).equals(changed));
     if (waitsForFile || spread.isZero() || snapshot == null || groups.isAnyRolling(keys)) {

@@ -424,9 +424,12 @@ final class GroupFile extends ManagedFile {
   /** Returns whether the file may depend on a key, given as {@code PRODUCT/KEY}. */
   boolean dependsOn(String key) {
     Set<String> known = keys;
-    return known == null
-        || known.contains(key)
-        || known.contains(key.substring(0, key.indexOf('/') + 1) + "*");
+    return known == null || includes(known, key);
+  }
+
+  /** Returns whether a set contains a key, or the wildcard for all keys of its product. */
+  static boolean includes(Set<String> keys, String key) {
+    return keys.contains(key) || keys.contains(key.substring(0, key.indexOf('/') + 1) + "*");
   }
 
   /**

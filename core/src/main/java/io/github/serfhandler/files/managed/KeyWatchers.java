@@ -26,4 +26,7 @@ public interface KeyWatchers {
    * ManagedFiles#setRolling}.
    */
   default void setRolling(String key, boolean takes) {}
+
+  /** See {@link ManagedFiles#setPaused}. */
+  default void setPaused(boolean isPaused) {}
 }

@@ -279,6 +279,15 @@ public final class ManagedFiles implements AutoCloseable {
     readers.setRolling(key, takes);
   }
 
+  /**
+   * Pauses or resumes the files, commands and programs that use the keys of a rolling update, so
+   * that keys which are written one by one take effect together.
+   */
+  public void setPaused(boolean isPaused) {
+    groups.setPaused(isPaused);
+    readers.setPaused(isPaused);
+  }
+
   /** Returns the names of the programs that directly watch a key, given as {@code PRODUCT/KEY}. */
   public List<String> readers(String key) {
     return readers.names(key);

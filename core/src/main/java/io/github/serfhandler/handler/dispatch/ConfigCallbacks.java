@@ -285,7 +285,10 @@ public final class ConfigCallbacks implements Handler {
       for (Map.Entry<Key, Long> one = take(); one != null; one = take()) {
         Key key = one.getKey();
         subject = key.toString();
-        Optional<Update> update = next(node, key, one.getValue(), /* retries= */ true);
+        long from = one.getValue();
+        // The callback may read the other keys of a change set.
+        Optional<Update> update =
+            node.replica().store().readers().read(() -> next(node, key, from, /* retries= */ true));
         if (update.isPresent()) {
           if (!isShown(node, update.get())) {
             add(key, Long.MAX_VALUE); // A newer version follows, even if this call fails.
@@ -426,6 +429,7 @@ public final class ConfigCallbacks implements Handler {
     callback.call(
         new ConfigChange(key.product(), key.name(), update.version().number(), update.content()),
         node);
+    node.replica().store().readers().delivered(key, update.version());
     write(node, update, SUCCEEDED);
   }
 

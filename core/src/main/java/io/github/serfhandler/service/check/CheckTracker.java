@@ -344,6 +344,11 @@ public final class CheckTracker {
     return passedAt != null && passedAt - time >= 0;
   }
 
+  /** Returns whether the check is critical only because it needs further successes. */
+  public boolean isRecovering() {
+    return status == HealthStatus.CRITICAL && oppositeResults > 0;
+  }
+
   /** Records that the last failure was an expired TTL, and not a report. */
   public void expired() {
     wasUnreachable = true;

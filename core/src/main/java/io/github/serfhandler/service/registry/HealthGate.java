@@ -366,7 +366,8 @@ public final class HealthGate {
       if (check.status() == HealthStatus.CRITICAL) {
         String output = check.state().output();
         String reason = one + " is unhealthy" + (output.isEmpty() ? "" : ": " + output);
-        boolean isFailure = hasPassed && !check.mayBeTransient(INTERVAL_NANOS);
+        boolean isFailure =
+            hasPassed && !check.isRecovering() && !check.mayBeTransient(INTERVAL_NANOS);
         result = result.and(new Result(isFailure, reason, service));
       } else if (!hasPassed && check.state().problem().isEmpty()) {
         String reason = "the check %s of %s has not passed yet".formatted(check.spec.id(), one);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.cluster.rollout.BatchResponse.Evidence;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
@@ -20,7 +21,9 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -39,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -66,9 +70,27 @@ class NodeRolloutsTest {
   private final LongSupplier nanos = () -> (clock.millis() - start) * 1_000_000;
   private final RecordingLog log = new RecordingLog();
   private final LocalServices services = new LocalServices(clock);
+  private final List<String> events = new ArrayList<>();
+  private Progress progressOfWeb = Progress.DONE;
+
+  /** A program that watches the key shop/web. */
+  private final KeyWatchers program =
+      new KeyWatchers() {
+        @Override
+        public void setPaused(boolean isPaused) {
+          events.add(isPaused ? "pause" : "resume");
+        }
+
+        @Override
+        public Progress progress(String key) {
+          return key.equals("shop/web") ? progressOfWeb : Progress.DONE;
+        }
+      };
+
   private ManagedFiles files;
   private Replica replica;
   private NodeRollouts node;
+  private boolean hasRule = true;
 
   private static Update update(long number) {
     return Update.of(KEY, number, JsonObject.builder().put("port", number).build());
@@ -102,7 +124,9 @@ class NodeRolloutsTest {
                         CheckOptions.NONE)),
                 false));
     report(HealthStatus.PASSING);
-    files = ManagedFiles.start(List.of(), new FileStore(clock, notice -> {}), folder, log);
+    files =
+        ManagedFiles.start(
+            List.of(), List.of(), program, nanos, new FileStore(clock, notice -> {}), folder, log);
     open(Trust.EVERYONE);
     replica.apply(update(1), "event");
   }
@@ -119,7 +143,7 @@ class NodeRolloutsTest {
     node =
         new NodeRollouts(
             replica,
-            new NodeEffects(files, key -> true, services),
+            new NodeEffects(files, key -> hasRule, services),
             Duration.ofSeconds(10),
             clock,
             nanos,
@@ -770,5 +794,118 @@ class NodeRolloutsTest {
     node.step();
     node.step();
     assertThat(history).hasSize(3).last().asString().contains("version 2 has ended");
+  }
+
+  @Test
+  void aRestartedProcessAndItsRollbackWaitForAMissingService() throws Exception {
+    send(2, ALL);
+    assertThat(services.registrar().deregister("web")).isTrue();
+    node.close();
+    open(Trust.EVERYONE);
+    node.step();
+    String missing = "shop/web has 0 of 1 instances in rotation";
+    assertThat(send(2, ALL).reason()).isEqualTo(missing);
+    clock.advance(Duration.ofSeconds(61));
+    node.step();
+    node.step();
+    assertShows(1);
+    assertThat(send(2, NOBODY).reason()).isEqualTo(missing + REMEDY);
+    assertThat(send(2, NOBODY).isHealthyFor(0)).isFalse();
+    assertThat(ask("other")).isEqualTo(State.BUSY);
+    clock.advance(Duration.ofSeconds(61));
+    assertThat(ask("other")).isEqualTo(State.READY);
+  }
+
+  @Test
+  void aRestartedProcessStillAcceptsAnIntendedStop() throws Exception {
+    BatchQuery query =
+        new BatchQuery(
+            KEY,
+            at(2),
+            update(2).content(),
+            ALL,
+            1,
+            "db1",
+            "a",
+            Duration.ofMinutes(1),
+            0,
+            0,
+            List.of("shop/web"));
+    byte[] unused = node.answer(query.payload(Optional.empty()), "web1");
+    report(HealthStatus.CRITICAL);
+    node.close();
+    open(Trust.EVERYONE);
+    node.step();
+    assertThat(send(2, ALL).isHealthyFor(0)).isTrue();
+    assertThat(send(2, ALL).reason()).isEmpty();
+  }
+
+  private static List<Update> twoKeys() {
+    return List.of(update(2), Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY));
+  }
+
+  @Test
+  void aFailureOfOneKeyRollsBackTheSetInOnePause() throws Exception {
+    replica.addListener(
+        new Replica.Listener() {
+          @Override
+          public void changed(Key key, Version version) {
+            events.add(key.name());
+          }
+        });
+    sendJointly(twoKeys(), ALL);
+    sendJointly(twoKeys(), ALL);
+    assertThat(events).containsExactly("pause", "db", "web", "resume");
+    events.clear();
+    node.close();
+    open(Trust.EVERYONE);
+    progressOfWeb = Progress.failed("app exited with status 1");
+    node.step();
+    assertThat(events).containsExactly("pause", "resume");
+    assertThat(node.staged()).isEmpty();
+    assertThat(sendJointly(twoKeys(), ALL).isFaulty()).isFalse();
+  }
+
+  @Test
+  void noKeyOfASetIsCheckedBeforeAllAreApplied() throws Exception {
+    progressOfWeb = Progress.inProgress("app is restarting");
+    sendJointly(twoKeys(), ALL);
+    node.step();
+    report(HealthStatus.PASSING);
+    report(HealthStatus.CRITICAL);
+    node.step();
+    assertThat(node.staged()).hasSize(2);
+  }
+
+  @Test
+  void keepsNoPartOfASetThatItCannotStage() throws Exception {
+    Files.writeString(new Key("shop", "web").file(folder), "foreign");
+    assertThat(sendJointly(twoKeys(), ALL).state()).isEqualTo(State.REJECTED);
+    assertShows(1);
+    assertThat(events).containsExactly("pause", "resume");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void reportsWhetherTheValueWasUsedAndChecked(boolean runsCommand) throws Exception {
+    hasRule = runsCommand;
+    assertThat(send(2, ALL).evidence()).hasValue(new Evidence(false, false));
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    replica.store().readers().delivered(KEY, update(1).version());
+    assertThat(send(2, ALL).evidence()).hasValue(new Evidence(runsCommand, true));
+    replica.store().readers().delivered(KEY, at(2));
+    assertThat(send(2, ALL).evidence()).hasValue(new Evidence(true, true));
+  }
+
+  @Test
+  void aNodeComesFirstWhileAnApplicationWatchesTheKey() throws Exception {
+    hasRule = false;
+    CompletableFuture<String> query = new CompletableFuture<>();
+    replica.store().readers().watch(KEY::equals, query);
+    assertThat(send(2, Window.STATUS_REQUEST).usesKey()).isTrue();
+    query.complete("");
+    assertThat(send(3, Window.STATUS_REQUEST).usesKey()).isFalse();
   }
 }

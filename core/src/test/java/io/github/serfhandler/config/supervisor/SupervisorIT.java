@@ -19,8 +19,10 @@ import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -226,5 +228,26 @@ class SupervisorIT {
     publish("app", 3, "{\"a\":0}");
     await().untilAsserted(() -> assertThat(agent.progress("shop/app")).isEqualTo(Progress.DONE));
     assertThat(agent.problems()).isEmpty();
+  }
+
+  private void setPaused(boolean isPaused) {
+    String text = new NodeInfo(Map.of(), Set.of(), Set.of(), isPaused).text();
+    var unused =
+        store.write(folder.resolve(StateFile.FOLDER).resolve(NodeInfo.FILE), text.getBytes(UTF_8));
+  }
+
+  @Test
+  void restartsOnceForKeysThatChangeTogether() throws Exception {
+    publish("app", 1, "{\"a\":1}");
+    publish("site", 1, "{\"b\":1}");
+    var unused = start("echo $a$b >>out; " + WAIT, Optional.empty(), "app", "site");
+    awaitOut("11");
+    setPaused(true);
+    publish("app", 2, "{\"a\":2}");
+    // The start lasts longer than the quiet period before a restart.
+    await().untilAsserted(() -> assertThat(report()).isNotEmpty().doesNotContain("is starting"));
+    publish("site", 2, "{\"b\":2}");
+    setPaused(false);
+    awaitOut("11", "22");
   }
 }

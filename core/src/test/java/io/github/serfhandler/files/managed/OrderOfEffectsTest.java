@@ -322,4 +322,38 @@ class OrderOfEffectsTest {
       }
     }
   }
+
+  /** A slow disk separates the writes of two keys by seconds. */
+  @Example
+  void keysThatChangeTogetherRunEachCommandOnce() throws Exception {
+    Path folder = Files.createTempDirectory("effects");
+    try {
+      World world = new World(1, folder);
+      world.works = true;
+      world.files.submit(TextRenderer.snapshot("n1"));
+      world.pass(Duration.ofMinutes(1));
+      world.runs = 0;
+      world.files.setPaused(true);
+      for (String key : KEYS) {
+        world.files.setRolling(key, true);
+        world.publish(key);
+        world.pass(Duration.ofSeconds(20));
+      }
+      assertThat(world.runs).isZero();
+      assertThat(folder.resolve("both.cfg")).hasContent("p/a=1\np/b=1");
+      world.files.setPaused(false);
+      world.pass(Duration.ofMinutes(1));
+      assertThat(world.runs).as("one restart and one reload").isEqualTo(2);
+      assertThat(world.delivered).isEqualTo(world.published);
+
+      for (String key : KEYS) { // The staged versions are published.
+        world.changes.changed(Key.parse(key), Version.of(2, JsonObject.EMPTY));
+        world.files.configurationChanged(key);
+      }
+      world.pass(Duration.ofMinutes(1));
+      assertThat(world.runs).isEqualTo(2);
+    } finally {
+      remove(folder);
+    }
+  }
 }

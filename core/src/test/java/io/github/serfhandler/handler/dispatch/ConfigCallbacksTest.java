@@ -179,10 +179,12 @@ class ConfigCallbacksTest {
     Update staged = update(DB, 2);
     apply(update(DB, 1));
     assertCalls(1);
+    replica.store().readers().track(DB);
     replica.stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
     assertCalls(2);
     replica.giveBack(DB, "");
     assertCalls(1);
+    assertThat(replica.store().readers().wasDelivered(DB, staged.version())).isTrue();
   }
 
   @Test

@@ -74,6 +74,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -982,6 +983,35 @@ class ConsulApiTest {
     api.configurationChanged();
     await().until(() -> get("/v1/kv/shop/other").statusCode() == 200);
     assertThat(index(get("/v1/kv/shop/limits"))).isEqualTo(index);
+  }
+
+  @Test
+  void recordsThatAClientHasReadAStagedValue() throws Exception {
+    show(snapshot(TEST1));
+    Update next = Update.of(new Key("shop", "limits"), 2, JsonValue.parse("{}").asObject());
+    store.readers().track(next.key());
+    store.stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
+    api.configurationChanged();
+    await().until(() -> get("/v1/kv/shop/?keys").body().contains("limits"));
+    assertThat(store.readers().wasDelivered(next.key(), next.version())).isFalse();
+    long index = index(get("/v1/kv/config/shop/?recurse"));
+    assertThat(store.readers().wasDelivered(next.key(), next.version())).isTrue();
+
+    assertThat(store.readers().isWatched(next.key())).isFalse();
+    FutureTask<String> watcher =
+        new FutureTask<>(() -> get("/v1/kv/shop/?recurse&index=" + index).body());
+    new Thread(watcher).start();
+    await().until(() -> store.readers().isWatched(next.key()));
+    store.readers().pause();
+    try {
+      for (String name : List.of("first", "second")) {
+        publish(name, 1, "{}");
+        api.configurationChanged();
+      }
+    } finally {
+      store.readers().resume();
+    }
+    assertThat(watcher.get()).contains("shop/first", "shop/second");
   }
 
   /** Clients interpret a 404 as a deleted key. */

@@ -17,10 +17,17 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HealthGateTest {
   private static final CheckResult PASSES = CheckResult.of(HealthStatus.PASSING, "ok");
   private static final CheckResult FAILS = CheckResult.of(HealthStatus.CRITICAL, "500");
+
+  private static final CheckResult REFUSED =
+      new CheckResult(HealthStatus.CRITICAL, "refused", "", true);
+  private static final HealthGate.Result MISSING =
+      new HealthGate.Result(false, "shop/web has 0 of 1 instances in rotation", "shop/web");
 
   private final ManualClock clock = ManualClock.create();
   private final Instant start = clock.instant();
@@ -97,5 +104,165 @@ class HealthGateTest {
       run(1, PASSES);
       assertThat(proof.result().reason()).isEmpty();
     }
+  }
+
+  private HealthGate begin() {
+    run(1, PASSES);
+    clock.advance(Duration.ofMillis(1));
+    HealthGate gate = services.newHealthGate();
+    gate.begin();
+    return gate;
+  }
+
+  private HealthGate.Result poll(HealthGate gate, int seconds, CheckResult result) {
+    HealthGate.Result last = HealthGate.Result.HEALTHY;
+    for (int i = 0; i < seconds && !last.isFailure(); i++) {
+      run(1, result);
+      last = gate.result();
+    }
+    return last;
+  }
+
+  private void deregister() {
+    assertThat(services.registrar().deregister("web-8080")).isTrue();
+  }
+
+  private void startWithTtl(int port) {
+    services
+        .registrar()
+        .register(web(port, Services.ttl("ttl" + port, Duration.ofMinutes(1), Duration.ZERO)));
+    report(port);
+  }
+
+  private void report(int port) {
+    assertThat(services.registrar().report("ttl" + port, HealthStatus.PASSING, "")).isTrue();
+  }
+
+  @Test
+  void waitsForAServiceThatHasDeregistered() {
+    HealthGate gate = begin();
+    deregister();
+    assertThat(poll(gate, 40, PASSES)).isEqualTo(MISSING);
+    startWithTtl(8081);
+    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.isChecked()).isTrue();
+  }
+
+  @Test
+  void waitsForEveryInstanceEvenWithoutChecks() {
+    services.registrar().register(web(8081));
+    HealthGate gate = begin();
+    deregister();
+    assertThat(gate.result().reason()).contains("1 of 2");
+    services.registrar().register(web(8082));
+    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.isChecked()).isFalse();
+  }
+
+  @Test
+  void waitsForAServiceInTheTags() {
+    ServiceTags both = new ServiceTags(Map.of("products", "shop", "svc", "shop/db:5432"));
+    services.adopt(both);
+    HealthGate gate = begin();
+    services.adopt(new ServiceTags(Map.of("products", "shop")));
+    assertThat(poll(gate, 1, PASSES).service()).isEqualTo("shop/db");
+    services.adopt(both);
+    assertThat(gate.result().reason()).isEmpty();
+  }
+
+  @Test
+  void ignoresAFailingRegistrationOnceItIsReplaced() {
+    HealthGate gate = begin();
+    assertThat(poll(gate, 5, REFUSED).reason()).contains("unhealthy");
+    startWithTtl(8081);
+    assertThat(poll(gate, 5, REFUSED).reason()).isEmpty();
+  }
+
+  @Test
+  void anUnexpiredTtlNeitherPassesNorBlocks() {
+    deregister();
+    startWithTtl(8081);
+    HealthGate gate = begin();
+    assertThat(poll(gate, 5, PASSES).reason()).isNotEmpty();
+    startWithTtl(8082);
+    assertThat(gate.result().reason()).isEmpty();
+    assertThat(services.newHealthGate().baseline()).containsEntry("shop/web", 1);
+  }
+
+  @Test
+  void anUnexpiredTtlDoesNotHideAFailingSuccessor() {
+    deregister();
+    startWithTtl(8081);
+    HealthGate gate = begin();
+    report(8081);
+    register();
+    assertThat(poll(gate, 5, FAILS).reason()).contains("8080 is unhealthy");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noticesMissingReportsOnlyIfTheyWereRegular(boolean isRegular) {
+    deregister();
+    startWithTtl(8081);
+    HealthGate gate = begin();
+    for (int i = 0; i < (isRegular ? 5 : 1); i++) {
+      report(8081);
+      assertThat(poll(gate, 2, PASSES).reason()).isEmpty();
+    }
+    assertThat(poll(gate, 3, PASSES).reason().isEmpty()).isEqualTo(!isRegular);
+  }
+
+  @Test
+  void waitsForARestartThatBeginsAfterACheckHasPassed() {
+    HealthGate gate = begin();
+    assertThat(poll(gate, 5, PASSES).reason()).isEmpty();
+    assertThat(poll(gate, 40, REFUSED).isFailure()).isFalse();
+    assertThat(poll(gate, 5, FAILS).isFailure()).isFalse();
+    assertThat(poll(gate, 5, PASSES).reason()).isEmpty();
+    assertThat(poll(gate, 5, REFUSED).isFailure()).as("a later crash").isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCrashLoopFailsButRepeatedRegistrationsDoNot(boolean crashes) {
+    deregister();
+    startWithTtl(8081);
+    HealthGate gate = begin();
+    for (int i = 0; i < 4; i++) {
+      startWithTtl(crashes ? 8082 + i : 8081);
+      assertThat(poll(gate, 2, PASSES).isFailure()).isEqualTo(crashes && i == 3);
+    }
+  }
+
+  @Test
+  void waitsForAServiceThatDrainedItselfForItsRestart() {
+    HealthGate gate = begin();
+    assertThat(poll(gate, 3, PASSES).reason()).isEmpty();
+    services.drainer().drain("shop/web");
+    assertThat(poll(gate, 60, PASSES).reason()).contains("0 of 1", "drained");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void acceptsALaterDrainOnlyOfAHealthyService(boolean isHealthy) {
+    HealthGate gate = begin();
+    assertThat(poll(gate, 31, PASSES).reason()).isEmpty();
+    services.drainer().drain("shop/web");
+    assertThat(poll(gate, 3, isHealthy ? PASSES : REFUSED).isFailure()).isFalse();
+    deregister();
+    assertThat(gate.result().reason().isEmpty()).isEqualTo(isHealthy);
+  }
+
+  @Test
+  void onlyTheRollbackWaitsForAServiceThatIsMeantToStop() {
+    HealthGate gate = begin();
+    gate.acceptStopped(Set.of("shop/web"));
+    assertThat(poll(gate, 5, FAILS).reason()).isEmpty();
+    services.registrar().crashed("web-8080", "status 3");
+    deregister();
+    assertThat(poll(gate, 1, PASSES).reason()).isEmpty();
+    gate.rolledBack();
+    gate.begin();
+    assertThat(gate.result()).isEqualTo(MISSING);
   }
 }

@@ -389,9 +389,26 @@ public final class KeyValues implements AutoCloseable {
         return REFRESH_NANOS;
       }
     }
-    ConfigIndex.Refreshed refreshed = index.refresh(shown);
-    logProblems(refreshed.problems());
+    Set<String> served = shown;
     List<Pair> found = new ArrayList<>();
+    ConfigIndex.Refreshed refreshed = store.readers().read(() -> scan(served, found));
+    logProblems(refreshed.problems());
+    if (isEnabled) {
+      updatePairs(found);
+      completeWritten();
+    } else {
+      disabledReads.published(
+          found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
+    }
+    isLoaded = true;
+    listener.accept(index, refreshed);
+    return REFRESH_NANOS;
+  }
+
+  /** Refreshes the index, and adds the served keys of the products to {@code found}. */
+  private ConfigIndex.Refreshed scan(Set<String> shown, List<Pair> found)
+      throws InterruptedException {
+    ConfigIndex.Refreshed refreshed = index.refresh(shown);
     for (String product : shown) {
       index
           .keys(product)
@@ -403,16 +420,7 @@ public final class KeyValues implements AutoCloseable {
                 }
               });
     }
-    if (isEnabled) {
-      updatePairs(found);
-      completeWritten();
-    } else {
-      disabledReads.published(
-          found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
-    }
-    isLoaded = true;
-    listener.accept(index, refreshed);
-    return REFRESH_NANOS;
+    return refreshed;
   }
 
   /**
@@ -519,18 +527,22 @@ public final class KeyValues implements AutoCloseable {
       disabledReads.report(key, many);
     }
     long sent = wait.index();
-    return pairs
-        .await(
-            !many ? key : sender.allowed() ? ALL : OWN, wait.withIndex(KeyIndexes.fromClient(sent)))
-        .thenApplyAsync(
-            version ->
-                answer(
-                    request,
-                    key,
-                    many,
-                    version.data(),
-                    KeyIndexes.forClient(version.index(), sent)),
-            many ? bulkReader : reader);
+    CompletionStage<IndexedPart<SortedMap<String, Pair>>> next =
+        pairs.await(
+            !many ? key : sender.allowed() ? ALL : OWN,
+            wait.withIndex(KeyIndexes.fromClient(sent)));
+    if (sent > 0 && !request.query().containsKey("keys")) {
+      store.readers().watch(one -> isSelected(one, key, many), next);
+    }
+    return next.thenApplyAsync(
+        version ->
+            answer(request, key, many, version.data(), KeyIndexes.forClient(version.index(), sent)),
+        many ? bulkReader : reader);
+  }
+
+  private boolean isSelected(Key wanted, String name, boolean many) {
+    return select(pairs.read(ALL).data(), name, many).values().stream()
+        .anyMatch(pair -> pair.key().equals(wanted));
   }
 
   private static SortedMap<String, Pair> select(
@@ -637,6 +649,7 @@ public final class KeyValues implements AutoCloseable {
     try {
       Optional<JsonObject> content = store.content(pair.key(), pair.version().orElseThrow());
       if (content.isPresent()) {
+        store.readers().delivered(pair.key(), pair.version().orElseThrow());
         Optional<PlainPair> plain =
             PlainPair.isKey(pair.key())
                 ? PlainPair.of(pair.key(), content.get())
