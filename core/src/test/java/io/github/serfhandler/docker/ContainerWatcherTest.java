@@ -366,7 +366,8 @@ class ContainerWatcherTest {
   @Test
   void aRollingUpdateWaitsForAStoppedContainer() throws IOException {
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    add("web", 1);
+    // A UDP port has no check, so it is in rotation at once.
+    engine.add(new TestContainer("web", "SERVICE_NAME=web").port("80/udp", "0.0.0.0:1"));
     follow("shop/web:1");
     HealthGate gate = services.newHealthGate();
     gate.begin();
@@ -375,7 +376,7 @@ class ContainerWatcherTest {
     awaitServices();
     assertThat(gate.result().isFailure()).isFalse();
     assertThat(gate.result().reason()).contains("0 of 1");
-    add("web", 2);
+    engine.add(new TestContainer("web", "SERVICE_NAME=web").port("80/udp", "0.0.0.0:2"));
     engine.event("start", "web", "");
     awaitServices("shop/web:2");
     assertThat(gate.result().reason()).isEmpty();

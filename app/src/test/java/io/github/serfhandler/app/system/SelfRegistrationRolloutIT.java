@@ -52,7 +52,7 @@ class SelfRegistrationRolloutIT {
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
   @RegisterExtension static final Programs PROGRAMS = new Programs();
-  @TempDir Path temp;
+  @TempDir static Path temp;
 
   private final List<Process> applications = new ArrayList<>();
 
@@ -86,7 +86,7 @@ class SelfRegistrationRolloutIT {
 
     PackagedProgram bad = roll(cluster, nodes.get(0), "bad", "10s");
     assertThat(bad.awaitStatus()).as(bad::toString).isEqualTo(1);
-    assertThat(bad.err()).contains("p/web has 0 of 1 instances", "--accept=p/web:stopped");
+    assertThat(bad.out()).contains("p/web has 0 of 1 instances", "--accept=p/web:stopped");
     Waiting.until(
         "the rollback", () -> assertThat(values).hasContent("old\nold\nnew\nnew\nbad\nnew"));
   }
