@@ -1,24 +1,37 @@
 package io.github.serfhandler.cluster.rollout;
 
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Action;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
+import io.github.serfhandler.haproxy.traffic.UpdateWatches;
+import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A node with an application that restarts after each change of the key. What is on the disk
- * survives a restart of the node.
+ * survives a restart of the node. It knows the health of its application without any checks, which
+ * suits tests of the protocol; a {@link ServingNode} has to find out.
  */
-final class SimulatedNode {
+class SimulatedNode {
   final String name;
   final List<String> services;
-  private final SimulatedRollout cluster;
+  final SimulatedRollout cluster;
+
+  /** The backends of this node's load balancer; empty if it has none. */
+  final List<SimulatedBalancer> backends = new ArrayList<>();
+
+  UpdateWatches watches = new UpdateWatches();
 
   /** The published version, which is stored on disk. */
   Version published;
 
-  private RolloutParticipant participant;
+  RolloutParticipant participant;
   private long heardAt;
 
   /** Whether the node runs an older release that supports only published versions. */
@@ -86,11 +99,44 @@ final class SimulatedNode {
 
   private void show(Version version) {
     if (!version.hasContentOf(running)) {
-      wasInUse = !isDown() || (isRestarting() && wasInUse);
-      restartsUntil = cluster.now + cluster.restartTime();
-      cluster.restarts(this);
+      apply(version);
     }
     running = version;
+  }
+
+  /** Passes changed content to the application. */
+  void apply(Version version) {
+    wasInUse = !isDown() || (isRestarting() && wasInUse);
+    restartsUntil = cluster.now + cluster.restartTime();
+    cluster.restarts(this);
+  }
+
+  Member member() {
+    String entries =
+        String.join(",", services.stream().map(each -> "shop/" + each + ":80").toList());
+    return new Member(
+        name,
+        InetAddress.getLoopbackAddress(),
+        7946,
+        Map.of("products", "shop", "svc", entries, "down", isDown() ? entries : ""),
+        looksAlive ? MemberStatus.ALIVE : MemberStatus.FAILED);
+  }
+
+  boolean canVerify() {
+    return true;
+  }
+
+  void beforeStaging(BatchQuery query) {}
+
+  /** Adds what the node knows about its services to a response. */
+  BatchResponse complete(BatchResponse response) {
+    return response.withDrained(isDrained ? "it is drained" : "");
+  }
+
+  NodeEffects.Observation observe() {
+    return new NodeEffects.Observation(
+        works() ? Effects.WORK : Effects.PENDING,
+        cluster.isBadOn(running, this) ? "shop/web:8080 is critical" : "restarting");
   }
 
   @Nullable BatchResponse receive(BatchQuery query) {
@@ -102,8 +148,13 @@ final class SimulatedNode {
     }
     Action action =
         participant.onQuery(
-            query, published, Window.position(name, SimulatedRollout.KEY, true), "", cluster.now);
+            query,
+            published,
+            Window.position(name, SimulatedRollout.KEY, canVerify()),
+            "",
+            cluster.now);
     if (action == Action.TAKE) {
+      beforeStaging(query);
       participant.onStaged(query, /* joint= */ false, cluster.now);
       lastBatch = query.batch();
       cluster.staged(this);
@@ -111,7 +162,7 @@ final class SimulatedNode {
     }
     giveBack(action);
     BatchResponse answer = participant.answer(query, published, cluster.now);
-    return answer == null ? null : answer.withDrained(isDrained ? "it is drained" : "");
+    return answer == null ? null : complete(answer);
   }
 
   private void giveBack(Action action) {
@@ -131,11 +182,8 @@ final class SimulatedNode {
 
   /** Runs the node's periodic work. Called once per simulated second. */
   void tick() {
-    boolean isBad = cluster.isBadOn(running, this);
-    Effects effects = works() ? Effects.WORK : Effects.PENDING;
-    giveBack(
-        participant.observe(
-            effects, isBad ? "shop/web:8080 is critical" : "restarting", cluster.now));
+    NodeEffects.Observation seen = observe();
+    giveBack(participant.observe(seen.effects(), seen.reason(), cluster.now));
     giveBack(participant.due(cluster.now));
   }
 
@@ -145,13 +193,20 @@ final class SimulatedNode {
 
   /** Starts the node again, with what is on its disk. */
   void start() {
+    restore();
+    restartsUntil = cluster.now + cluster.restartTime();
+  }
+
+  /** Replaces the state of the daemon with what is on the disk. */
+  final void restore() {
     isUp = true;
     var left = participant.stagedVersion();
     participant = new RolloutParticipant();
     if (left != null) {
       participant.restore(left, heardAt, cluster.now);
     }
-    restartsUntil = cluster.now + cluster.restartTime();
+    backends.forEach(SimulatedBalancer::forget);
+    watches = new UpdateWatches();
   }
 
   /** Replaces this node with one that has the same name and an empty disk. */

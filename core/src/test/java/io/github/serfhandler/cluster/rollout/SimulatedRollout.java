@@ -6,7 +6,11 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.antientropy.Gossip;
 import io.github.serfhandler.json.JsonObject;
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -48,6 +52,7 @@ final class SimulatedRollout {
 
   Gossip gossip = Gossip.PERFECT;
   long now;
+  final Clock clock = ((InstantSource) () -> Instant.EPOCH.plusNanos(now)).withZone(ZoneOffset.UTC);
 
   /** How long the application needs to restart. */
   long shortestRestart = 2 * SECOND;
@@ -118,12 +123,16 @@ final class SimulatedRollout {
   SimulatedNode join() {
     List<String> own = List.of("service" + random.nextInt(services));
     SimulatedNode node = new SimulatedNode("node" + nodes.size(), own, OLD, this);
-    nodes.add(node);
-    tick(node, now + random.nextLong(SECOND));
+    add(node);
     if (!newest.equals(OLD)) {
       deliver(node, newest);
     }
     return node;
+  }
+
+  void add(SimulatedNode node) {
+    nodes.add(node);
+    tick(node, now + random.nextLong(SECOND));
   }
 
   private void tick(SimulatedNode node, long at) {
@@ -273,7 +282,7 @@ final class SimulatedRollout {
         node.isDown() ? node.services : none);
   }
 
-  private boolean arrives(SimulatedNode node) {
+  boolean arrives(SimulatedNode node) {
     return node.isUp && node.part == publisherPart && gossip.arrivals(random) > 0;
   }
 

@@ -12,25 +12,74 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.function.IntToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
- * A round-robin load balancer with steady clients, in virtual time. It takes samples at the
- * intervals of the real one. The instances run on {@code node0}, {@code node1} and so on.
+ * One backend of a round-robin load balancer with its clients, in virtual time. It takes samples at
+ * the intervals of the real one.
  */
 public final class SimulatedBalancer {
-  public final ServiceTraffic traffic;
+  private static final long SERVER_TIMEOUT = 50 * SECOND;
+
+  /** The time until the load balancer's own check notices a closed port. */
+  private static final long CHECK_TIME = 2 * SECOND;
+
+  /** An instance and its requests in flight. The queues hold the times at which requests end. */
+  private static final class Server {
+    final Instance instance;
+    final Deque<Long> delayed = new ArrayDeque<>();
+    final Deque<Long> hanging = new ArrayDeque<>();
+    int running;
+    long acceptedAt = -CHECK_TIME;
+
+    Server(Instance instance) {
+      this.instance = instance;
+    }
+
+    int open() {
+      return running + delayed.size() + hanging.size();
+    }
+
+    void clear() {
+      running = 0;
+      delayed.clear();
+      hanging.clear();
+    }
+  }
+
+  public ServiceTraffic traffic;
 
   /** The probability of an error, by the number of the instance. */
   public IntToDoubleFunction errors = instance -> 0;
 
   /** The probability that a response is delayed, by the number of the instance. */
   public IntToDoubleFunction delays = instance -> 0;
+
+  /** The probability that a request hangs until the load balancer's timeout. */
+  public IntToDoubleFunction hangs = instance -> 0;
+
+  /** The probability that a response without an error has a 4xx status. */
+  public IntToDoubleFunction rejections = instance -> 0;
+
+  /** The mean of the exponentially distributed response time, in seconds. */
+  public IntToDoubleFunction latency = instance -> 0;
+
+  /** Whether the port of an instance is open. */
+  public IntPredicate accepts = instance -> true;
+
+  /** Whether requests arrive at random rather than steadily. */
+  public boolean isPoisson;
+
+  /** When there last was an instance to send requests to. */
+  public long servedAt;
 
   public int delaySeconds = 30;
   public boolean isEjecting = true;
@@ -42,27 +91,94 @@ public final class SimulatedBalancer {
 
   final Set<String> suspects = new TreeSet<>();
   public final Set<Integer> outOfRotation = new HashSet<>();
-  long sent;
-  long failed;
+  public long sent;
+  public long failed;
 
-  private final List<Instance> instances = new ArrayList<>();
-  private final List<Deque<Long>> delayed = new ArrayList<>();
-  private final SplittableRandom random = new SplittableRandom(1);
+  private final String service;
+  private final List<Server> servers = new ArrayList<>();
+  private final SplittableRandom random;
+  private List<Instance> routed = List.of();
+  private Map<Instance, Integer> recent = new LinkedHashMap<>();
+  private boolean hasLostCounters;
   private double due;
   private int turn;
 
-  /** Creates a load balancer that receives {@code rate} requests a second. */
+  /**
+   * Creates a backend with {@code rate} requests a second for {@code node0}, {@code node1} and so
+   * on.
+   */
   public SimulatedBalancer(int size, double rate) {
     this("shop/web", size, rate);
   }
 
   public SimulatedBalancer(String service, int size, double rate) {
+    this(service, new SplittableRandom(1));
     this.rate = rate;
+    route(
+        IntStream.range(0, size)
+            .mapToObj(i -> Fixtures.instance("node" + i, "10.0.0." + (i + 1), 80))
+            .toList());
+  }
+
+  /** Creates a backend without instances or requests. */
+  public SimulatedBalancer(String service, SplittableRandom random) {
+    this.service = service;
+    this.random = random;
     traffic = new ServiceTraffic(service, /* isSticky= */ false);
-    for (int i = 0; i < size; i++) {
-      instances.add(Fixtures.instance("node" + i, "10.0.0." + (i + 1), 80));
-      delayed.add(new ArrayDeque<>());
+  }
+
+  /** Sets the instances in rotation. New ones get the next numbers. */
+  public void route(List<Instance> instances) {
+    if (instances.equals(routed)) {
+      return;
     }
+    routed = instances;
+    Set<Instance> added = new LinkedHashSet<>(instances);
+    outOfRotation.clear();
+    for (int i = 0; i < servers.size(); i++) {
+      if (!added.remove(instance(i))) {
+        outOfRotation.add(i);
+        servers.get(i).clear();
+      }
+    }
+    added.forEach(one -> servers.add(new Server(one)));
+  }
+
+  public Instance instance(int number) {
+    return servers.get(number).instance;
+  }
+
+  /** Returns the instances that a zone preference must not rely on. */
+  public List<Instance> impaired() {
+    List<Instance> impaired = new ArrayList<>(traffic.impaired(now));
+    IntStream.range(0, servers.size())
+        .filter(accepts.negate())
+        .forEach(i -> impaired.add(instance(i)));
+    return impaired;
+  }
+
+  /** Returns the number of requests to each instance since the last call. */
+  public Map<Instance, Integer> takeRequests() {
+    Map<Instance, Integer> taken = recent;
+    recent = new LinkedHashMap<>();
+    return taken;
+  }
+
+  public void resetTotals() {
+    sent = 0;
+    failed = 0;
+  }
+
+  /** Starts a new process of the load balancer. The open requests stay with the old one. */
+  public void reload() {
+    servers.forEach(Server::clear);
+    hasLostCounters = true;
+  }
+
+  /** Discards all counts and verdicts, as a restart of the daemon does. */
+  public void forget() {
+    traffic = new ServiceTraffic(service, /* isSticky= */ false);
+    hasLostCounters = true;
   }
 
   public void run(long seconds) {
@@ -74,7 +190,7 @@ public final class SimulatedBalancer {
     for (long step = interval(); now + step <= end; step = interval()) {
       now += step;
       due += rate * step / SECOND;
-      sample((int) due);
+      sample(isPoisson ? poisson(rate * step / SECOND) : (int) due, (double) step / SECOND);
       due %= 1;
     }
   }
@@ -83,36 +199,98 @@ public final class SimulatedBalancer {
     return traffic.isTrialStarting(now) ? SECOND / 5 : SECOND;
   }
 
-  private void sample(int requests) {
+  private void sample(int requests, double seconds) {
     Set<Instance> ejected = traffic.ejected();
     ejected.forEach(one -> everEjected.add(one.node()));
-    int used = instances.size() - outOfRotation.size() - ejected.size();
+    IntPredicate isChosen = i -> !outOfRotation.contains(i) && !ejected.contains(instance(i));
+    int used = (int) IntStream.range(0, servers.size()).filter(isChosen.and(accepts)).count();
     Map<Instance, Sample> samples = new LinkedHashMap<>();
     int position = 0;
-    for (int i = 0; i < instances.size(); i++) {
-      if (ejected.contains(instances.get(i))) {
-        samples.put(instances.get(i), serve(i, 0));
-      } else if (!outOfRotation.contains(i)) {
+    for (int i = 0; i < servers.size(); i++) {
+      Server server = servers.get(i);
+      if (!accepts.test(i)) {
+        if (!outOfRotation.contains(i) && now - server.acceptedAt <= CHECK_TIME) {
+          samples.put(
+              server.instance,
+              refuse(server, isChosen.test(i) ? requests / (used + 1) : 0, used > 0));
+        }
+      } else if (isChosen.test(i)) {
         int extra = Math.floorMod(position++ - turn, used) < requests % used ? 1 : 0;
-        samples.put(instances.get(i), serve(i, requests / used + extra));
+        samples.put(server.instance, serve(i, requests / used + extra, seconds));
+      } else if (ejected.contains(server.instance)) {
+        samples.put(server.instance, serve(i, 0, seconds));
       }
     }
     turn += requests;
-    traffic.record(samples, isEjecting, now).forEach(one -> suspects.add(one.node()));
+    sent += requests;
+    failed += used == 0 ? requests : 0;
+    servedAt = used == 0 ? servedAt : now;
+    if (hasLostCounters) {
+      hasLostCounters = false;
+      samples.replaceAll((instance, one) -> new Sample(RequestCounts.NONE, one.open(), one.open()));
+    }
+    if (turn > 0 || !isPoisson) { // A backend that was never used is not sampled.
+      traffic.record(samples, isEjecting, now).forEach(one -> suspects.add(one.node()));
+    }
   }
 
-  private Sample serve(int instance, int requests) {
-    Deque<Long> open = delayed.get(instance);
-    int slow = binomial(requests, delays.applyAsDouble(instance));
-    open.addAll(Collections.nCopies(slow, now + delaySeconds * SECOND));
-    int ended = requests - slow;
+  private Sample refuse(Server server, int requests, boolean hasPeer) {
+    int aborted = server.open();
+    int moved = hasPeer ? requests : 0;
+    server.clear();
+    failed += aborted;
+    return new Sample(new RequestCounts(0, aborted + requests - moved, moved, 0), requests, 0);
+  }
+
+  private Sample serve(int instance, int requests, double seconds) {
+    Server server = servers.get(instance);
+    server.acceptedAt = now;
+    recent.merge(server.instance, requests, Integer::sum);
+    int hung = some(requests, hangs.applyAsDouble(instance));
+    server.hanging.addAll(Collections.nCopies(hung, now + SERVER_TIMEOUT));
+    int slow = binomial(requests - hung, delays.applyAsDouble(instance));
+    server.delayed.addAll(Collections.nCopies(slow, now + delaySeconds * SECOND));
+    int ended =
+        finish(server, requests - hung - slow, latency.applyAsDouble(instance) / seconds)
+            + expire(server.delayed);
+    int bad = binomial(ended, errors.applyAsDouble(instance));
+    int rejected = some(ended - bad, rejections.applyAsDouble(instance));
+    int timeouts = expire(server.hanging);
+    failed += bad + timeouts;
+    return new Sample(
+        new RequestCounts(ended - bad, bad + timeouts, 0, 0, rejected, 0), requests, server.open());
+  }
+
+  /** Returns how many ordinary requests end, given their mean duration in sample intervals. */
+  private int finish(Server server, int arrivals, double duration) {
+    int all = server.running + arrivals;
+    double survival = Math.exp(-1 / duration);
+    server.running = some(server.running, survival) + some(arrivals, duration * (1 - survival));
+    return all - server.running;
+  }
+
+  private int expire(Deque<Long> open) {
+    int ended = 0;
     for (; !open.isEmpty() && open.element() <= now; ended++) {
       open.remove();
     }
-    int bad = binomial(ended, errors.applyAsDouble(instance));
-    sent += requests;
-    failed += bad;
-    return new Sample(new RequestCounts(ended - bad, bad, 0, 0), requests, open.size());
+    return ended;
+  }
+
+  private int poisson(double mean) {
+    if (mean > 50) {
+      return (int) Math.max(0, Math.round(random.nextGaussian(mean, Math.sqrt(mean))));
+    }
+    int count = 0;
+    for (double time = random.nextExponential(); time < mean; time += random.nextExponential()) {
+      count++;
+    }
+    return count;
+  }
+
+  /** Like {@link #binomial}, but an impossible event draws no random number. */
+  private int some(int tries, double probability) {
+    return probability == 0 ? 0 : binomial(tries, probability);
   }
 
   private int binomial(int tries, double probability) {

@@ -1,0 +1,63 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.tags.ServiceTags;
+import java.time.Clock;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+
+/** Does the work of {@link ServiceMonitor} and {@link PortWatch} in virtual time. One thread. */
+public final class SimulatedMonitor {
+  private static final CheckResult PASSED = CheckResult.of(HealthStatus.PASSING, "200");
+  private static final CheckResult REFUSED =
+      new CheckResult(HealthStatus.CRITICAL, "connection refused", "", /* isRefused= */ true);
+
+  public final LocalServices services;
+  private ServiceTags tags;
+  private boolean isChanged = true;
+
+  /**
+   * Starts a registry.
+   *
+   * @param restore adds the services that a daemon reads from its disk
+   */
+  public SimulatedMonitor(
+      Clock clock,
+      LongSupplier nanoTime,
+      Map<String, String> tags,
+      Consumer<LocalServices> restore) {
+    this.tags = new ServiceTags(tags);
+    services = new LocalServices(clock, nanoTime);
+    services.onChange(() -> isChanged = true, () -> isChanged = true);
+    restore.accept(services);
+    services.adopt(this.tags);
+    services.registrar().startAcceptingReports();
+  }
+
+  /**
+   * Runs the checks that are due, which pass if their port is open, and returns the node's tags.
+   */
+  public Map<String, String> step(IntPredicate isOpen) {
+    for (Registration one : services.checked()) {
+      if (one.service.checks().get(0).isActive()) {
+        services.seePort(one, isOpen.test(one.service.port()));
+      }
+    }
+    if (isChanged || services.remaining() <= 0) {
+      for (CheckTracker check : services.start()) {
+        int port = services.service(check.serviceId).orElseThrow().service().port();
+        services.finish(check, isOpen.test(port) ? PASSED : REFUSED);
+      }
+    }
+    if (isChanged || services.planIn() <= 0) {
+      isChanged = false;
+      tags = services.next(tags);
+      services.adopt(tags);
+    }
+    return tags.all();
+  }
+}
