@@ -12,6 +12,7 @@ import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
 import io.github.serfhandler.haproxy.traffic.TrafficQuery;
 import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import io.github.serfhandler.util.Names;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,6 +39,9 @@ final class LoadBalancers {
 
   private static final int QUERIES_PER_ROUND = 4;
 
+  /** How long a load balancer that has lost its counts is given to collect new ones. */
+  private static final long RECOUNT_NANOS = Duration.ofSeconds(30).toNanos();
+
   /** A load balancer. Its last report still applies while it does not respond. */
   private static final class Balancer {
     /** Whether it runs a release that knows only {@link RequestQuery}. */
@@ -48,8 +52,17 @@ final class LoadBalancers {
     /** When it last reported on all updated nodes; null if it has not done so in this batch. */
     @Nullable Long reportedAt;
 
+    /** When it was found to have lost its counts in a restart; null if it has not. */
+    @Nullable Long restartedAt;
+
     int known;
     int silences;
+
+    boolean hasReportedSince(long time) {
+      return reportedAt != null
+          && reportedAt - time >= 0
+          && (restartedAt == null || reportedAt - restartedAt >= RECOUNT_NANOS);
+    }
 
     boolean isAwaited() {
       return silences < QUERY_ATTEMPTS;
@@ -156,6 +169,10 @@ final class LoadBalancers {
                 || (one.known > offset && report.known() == one.known)) {
               one.silences = 0;
             }
+            one.restartedAt =
+                one.restartedAt == null && report.known() < one.known
+                    ? (Long) host.nanoTime()
+                    : one.restartedAt;
             one.known = report.known();
           });
       if (known() == updatedNodes
@@ -297,7 +314,7 @@ final class LoadBalancers {
 
   /** Returns the load balancers that have not reported since a time, but may still do so. */
   Set<String> awaited(long since) {
-    return select(one -> one.isAwaited() && (one.reportedAt == null || one.reportedAt - since < 0));
+    return select(one -> one.isAwaited() && !one.hasReportedSince(since));
   }
 
   /** Returns one sentence for each kind of load balancer whose requests are not fully compared. */
@@ -309,6 +326,12 @@ final class LoadBalancers {
       gaps.add(
           "requests through HAProxy on %s were not verified, because serf-handler did not respond there"
               .formatted(Names.of(silent)));
+    }
+    Set<String> restarted = select(one -> one.restartedAt != null);
+    if (!restarted.isEmpty()) {
+      gaps.add(
+          "requests through HAProxy on %s were not compared with the past, because serf-handler restarted there"
+              .formatted(Names.of(restarted)));
     }
     if (!legacy.isEmpty()) {
       gaps.add(

@@ -217,7 +217,7 @@ final class Peers {
   }
 
   private static boolean isRepairable(Peer peer) {
-    return peer.answer != null && peer.answer.reason().isEmpty();
+    return peer.isOffered || (peer.answer != null && peer.answer.reason().isEmpty());
   }
 
   private static String describeDown(Peer peer) {

@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -43,8 +42,11 @@ final class RequestGate {
   /** How long an ejected or silent instance may take to serve requests. */
   private static final long MAX_TRIAL_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** How long a small rise of errors must last if only several load balancers together show it. */
-  private static final long LASTING_NANOS = Duration.ofSeconds(20).toNanos();
+  /** How long errors must last if only the sum of several load balancers shows them. */
+  private static final long BURST_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** In a shared outage, the error rates of services differ by at most this factor. */
+  private static final int OUTAGE_FACTOR = 4;
 
   /** The requests after the warm-up that outweigh errors during the warm-up. */
   private static final int MIN_REQUESTS = 3;
@@ -63,8 +65,14 @@ final class RequestGate {
   /** The services of the product that have an updated instance. */
   private final Set<String> updatedServices = new HashSet<>();
 
-  /** The services whose current errors have been recognised as a shared outage. */
-  private final Set<String> outages = new HashSet<>();
+  /** For each service in a shared outage, the services that were updated when it began. */
+  private final Map<String, Set<String>> outages = new HashMap<>();
+
+  /** The summed requests of each suspicious service up to the end of a possible burst of errors. */
+  private final Map<String, FailureRate> bursts = new HashMap<>();
+
+  /** The last known past of each service, which a load balancer loses if its daemon restarts. */
+  private final Map<String, FailureRate> pasts = new HashMap<>();
 
   /** Since when each doubt has existed without interruption, in the last round and in this one. */
   private Map<String, Long> lastDoubts = Map.of();
@@ -166,17 +174,7 @@ final class RequestGate {
                   report
                       .services()
                       .forEach(one -> sums.merge(one.service(), one, RequestReport::plus)));
-      Set<String> failing =
-          regressions()
-              .filter(Regression::isServiceWide)
-              .map(Regression::service)
-              .collect(Collectors.toSet());
-      if (isWarm()) {
-        outages.retainAll(failing);
-        if (!updatedServices.isEmpty() && failing.containsAll(updatedServices)) {
-          outages.addAll(failing);
-        }
-      }
+      findOutages();
       reports.forEach(
           (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
       sums.values().forEach(this::judgeSum);
@@ -195,6 +193,29 @@ final class RequestGate {
       return waits.isEmpty() ? "" : waits.get(0);
     }
 
+    private void findOutages() {
+      Map<String, Double> rises = new HashMap<>();
+      regressions()
+          .filter(Regression::isServiceWide)
+          .forEach(
+              one -> rises.merge(one.service(), one.own().share() - one.past().share(), Math::max));
+      if (isWarm()) {
+        rises
+            .keySet()
+            .forEach(service -> outages.putIfAbsent(service, Set.copyOf(updatedServices)));
+        outages
+            .entrySet()
+            .removeIf(
+                outage -> {
+                  Double rise = rises.get(outage.getKey());
+                  return rise == null
+                      || outage.getValue().isEmpty()
+                      || outage.getValue().stream()
+                          .anyMatch(other -> OUTAGE_FACTOR * rises.getOrDefault(other, 0.0) < rise);
+                });
+      }
+    }
+
     private Stream<Regression> regressions() {
       return reports.values().stream().flatMap(report -> report.regressions().stream());
     }
@@ -205,7 +226,7 @@ final class RequestGate {
 
     private void judgeRegression(String balancer, Regression one) {
       String service = one.service();
-      if (one.isServiceWide() && outages.contains(service)) {
+      if (one.isServiceWide() && outages.containsKey(service)) {
         if (one.evidence() >= Effect.CERTAIN) {
           unverified.add(
               "requests to %s were not verified, because errors rose at all instances alike, as in the outage of a dependency"
@@ -223,7 +244,6 @@ final class RequestGate {
       }
     }
 
-    /** Judges outliers, and errors that only the load balancers together can show. */
     private void judgeSum(RequestReport sum) {
       String service = sum.service();
       if (options.accepted().contains(service, Effect.ERRORS)) {
@@ -251,12 +271,22 @@ final class RequestGate {
             service,
             Effect.ERRORS);
       }
+      judgeRise(sum, observers);
+    }
+
+    /** Judges errors that only the load balancers together can show. */
+    private void judgeRise(RequestReport sum, List<String> observers) {
+      String service = sum.service();
       // A report omits its best services first, so a sum without them would exaggerate.
       boolean isComplete =
           reports.entrySet().stream()
               .allMatch(one -> one.getValue().isComplete() || observers.contains(one.getKey()));
+      FailureRate past =
+          pasts.merge(service, sum.past(), (last, next) -> next.isEmpty() ? last : next);
+      // These load balancers cannot tell whether the errors continue.
       boolean isRecent =
           balancers.hasLegacy()
+              || sum.past().isEmpty()
               || regressions()
                   .anyMatch(
                       one ->
@@ -264,18 +294,23 @@ final class RequestGate {
                               && one.effect() == Effect.ERRORS
                               && !one.isServiceWide());
       double evidence =
-          isComplete && isRecent ? Effect.ERRORS.evidence(sum.warm(), sum.past(), sum.others()) : 0;
-      if (evidence >= Effect.WEAK) {
-        boolean isLate = hasExpired(service, Effect.ERRORS, options.timeout().toNanos());
-        boolean isLasting = age(service, Effect.ERRORS) >= LASTING_NANOS;
-        if ((isLasting && evidence >= Effect.CERTAIN) || (isLate && evidence >= Effect.STRONG)) {
-          fail(
-              sum.worst().node(),
-              observers,
-              Effect.ERRORS.describe(service, sum.warm(), sum.past(), sum.others()),
-              service,
-              Effect.ERRORS);
-        }
+          isComplete && isRecent ? Effect.ERRORS.evidence(sum.warm(), past, sum.others()) : 0;
+      FailureRate burst = bursts.remove(service);
+      if (evidence < Effect.WEAK) {
+        return;
+      }
+      boolean isLate = hasExpired(service, Effect.ERRORS, options.timeout().toNanos());
+      burst = burst == null || age(service, Effect.ERRORS) <= BURST_NANOS ? sum.warm() : burst;
+      bursts.put(service, burst);
+      FailureRate since = sum.warm().minus(burst);
+      if (Effect.ERRORS.evidence(since, past, sum.others())
+          >= (isLate ? Effect.STRONG : Effect.CERTAIN)) {
+        fail(
+            sum.worst().node(),
+            observers,
+            Effect.ERRORS.describe(service, since, past, sum.others()),
+            service,
+            Effect.ERRORS);
       }
     }
 

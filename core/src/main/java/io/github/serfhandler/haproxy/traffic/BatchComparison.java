@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Compares the updated instances of one service with their past and with the other instances, for
@@ -223,7 +224,7 @@ final class BatchComparison {
 
   /** Returns the seconds since the warm-up of a batch has ended, which are negative until then. */
   private int age(Batch batch) {
-    return (int) Math.floorDiv(now - batch.warmAt, SECOND);
+    return (int) Math.floorDiv(RequestHistory.within(now - batch.warmAt), SECOND);
   }
 
   private static RequestCounts last(List<Group> groups, int seconds) {
@@ -280,6 +281,9 @@ final class BatchComparison {
       if (effect == Effect.SLOW && seconds < 2 * Effect.seconds(past)) {
         return; // Long polls can all begin and end outside a short window.
       }
+      if (seconds > OutlierDetector.LONGEST_WINDOW && isBurst(rate, seconds)) {
+        return; // An old burst would otherwise stay suspicious until the timeout.
+      }
       FailureRate control = effect.rate(last(others, seconds));
       if (control.isEmpty() && !others.isEmpty() && own.size() > 1) {
         // All instances are updated, so the last requests with the old version must do.
@@ -316,13 +320,23 @@ final class BatchComparison {
       for (int i = 0; i < 3; i++) {
         FailureRate part = third(own, seconds, i);
         FailureRate control = third(others, seconds, i);
-        if (!effect.isAbove(part, past) || !effect.isAbove(part, control)) {
+
+        // The restart of the current batch can disturb the instances that depend on it.
+        boolean isDisturbed = control.isEmpty() && seconds > age(current);
+        if (isDisturbed || !effect.isAbove(part, past) || !effect.isAbove(part, control)) {
           return false;
         }
         // Without other instances, only time tells a fault from a brief outage of a dependency.
         needed = control.isEmpty() ? LASTING_SECONDS : needed;
       }
-      return effect == Effect.SLOW ? pilesUp(seconds, evidence) : seconds >= needed;
+      return effect == Effect.SLOW
+          ? pilesUp(seconds, evidence)
+          : seconds >= needed && !isBurst(rate, seconds);
+    }
+
+    private boolean isBurst(FailureRate rate, int seconds) {
+      return IntStream.range(0, 3)
+          .anyMatch(i -> rate.evidenceAbove(third(own, seconds, i)) >= Effect.WEAK);
     }
 
     /** A cold start gets better. A few long requests are sampled every second, and prove little. */

@@ -23,6 +23,9 @@ public enum Effect {
   /** The evidence that one comparison may lack if its requests show nothing unusual. */
   private static final double DISCOUNT = 5;
 
+  /** A sample sometimes catches a quick request, which then counts as a second of waiting. */
+  private static final int MIN_WAIT_SECONDS = 3;
+
   private final String word;
 
   Effect(String word) {
@@ -62,7 +65,9 @@ public enum Effect {
     return switch (this) {
       case ERRORS -> own.isAbove(other, 0.01, 1.5);
       case CLIENT_ERRORS -> own.share() > 0.5 && own.isFarAbove(other);
-      case SLOW -> seconds(own) >= Math.max(4 * seconds(other), seconds(other) + 0.1);
+      case SLOW ->
+          own.failed() >= MIN_WAIT_SECONDS
+              && seconds(own) >= Math.max(4 * seconds(other), seconds(other) + 0.1);
     };
   }
 

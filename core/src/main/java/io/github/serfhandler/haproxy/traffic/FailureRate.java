@@ -11,6 +11,13 @@ public record FailureRate(long failed, long total) {
     return new FailureRate(failed + other.failed, total + other.total);
   }
 
+  /** Returns the requests since an earlier count; none if the counts have been reset since. */
+  public FailureRate minus(FailureRate earlier) {
+    return failed < earlier.failed || succeeded() < earlier.succeeded()
+        ? NONE
+        : new FailureRate(failed - earlier.failed, total - earlier.total);
+  }
+
   public boolean isEmpty() {
     return total == 0;
   }
@@ -20,7 +27,7 @@ public record FailureRate(long failed, long total) {
   }
 
   /** Returns the share of failed requests, from 0 to 1; 0 if there were no requests. */
-  double share() {
+  public double share() {
     return total == 0 ? 0 : (double) failed / total;
   }
 

@@ -42,6 +42,11 @@ final class RequestHistory {
     }
   }
 
+  /** Shortens a window that reaches the coarse entries, so that it includes no earlier request. */
+  static long within(long nanos) {
+    return Math.min(nanos, Math.max(FINE_NANOS, nanos - COARSE_STEP));
+  }
+
   void discardAfter(long time) {
     sums.subList(lastIndex(time) + 1, sums.size()).clear();
   }

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests rolling updates from the registration of applications to the requests of their clients. */
 class RolloutScenarioTest {
@@ -78,13 +80,82 @@ class RolloutScenarioTest {
     assertThat(run().failure()).contains("HAProxy");
   }
 
+  /** The last column is the simulated time of a gate that waits only for the soak time. */
+  @Tag("long")
   @ParameterizedTest
-  @CsvSource({"3, 0", "3, 10", "3, 100", "20, 0", "20, 10", "20, 100"})
-  void publishesACorrectValueOfAQuickApplication(int nodes, double totalRate) {
+  @CsvSource({"3, 0, 43", "3, 10, 43", "3, 100, 43", "20, 0, 92", "20, 10, 93", "20, 100, 93"})
+  void addsAtMostAFifthToTheUpdateOfAQuickApplication(int nodes, double totalRate, int seconds) {
     scenario.nodes = nodes;
     scenario.rate = totalRate / nodes;
+    List<Result> all = repeat(10);
+    double mean = all.stream().mapToLong(Result::seconds).average().orElseThrow();
+    System.out.printf("%d nodes, %s requests a second: %s s%n", nodes, totalRate, mean);
+    assertThat(all).allMatch(it -> it.isPublished() && it.outage().isEmpty());
+    assertThat(mean).isLessThanOrEqualTo(1.2 * seconds);
+  }
 
-    assertThat(run()).matches(it -> it.isPublished() && it.outage().isEmpty());
+  private List<Result> repeat(int seeds) {
+    List<Result> all = new ArrayList<>();
+    for (scenario.seed = 1; scenario.seed <= seeds; scenario.seed++) {
+      all.add(ScenarioRun.of(scenario, folder, line -> {}));
+    }
+    return all;
+  }
+
+  /** These are the figures in docs/reference/failing-requests.md. */
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"10, 0.015", "10, 0.02", "10, 0.03", "100, 0.01", "100, 0.015"})
+  void detectsASmallRiseOfErrors(double totalRate, double errors) {
+    scenario.nodes = 3;
+    scenario.rate = totalRate / 3;
+    scenario.fault = Fault.FEW_ERRORS;
+    scenario.fewErrors = errors;
+    List<Result> stopped = select(repeat(100), it -> !it.isPublished());
+    System.out.printf(
+        "%s errors at %s requests a second: %d of 100 stopped, %d at the canary%n",
+        errors, totalRate, stopped.size(), select(stopped, it -> it.harmedBatches() == 1).size());
+    assertThat(stopped.size()).isGreaterThanOrEqualTo(95);
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({
+    "UNAUTHORIZED, service0:4xx",
+    "FEW_ERRORS, service0:errors",
+    "ALL_ERRORS, service0:errors",
+    "SLOW, service0:slow",
+    "CALLER_ERRORS, service1:errors"
+  })
+  void theOptionThatARollbackNamesAcceptsOnlyThatEffect(Fault fault, String effect) {
+    scenario.fault = fault;
+    scenario.hasCaller = fault == Fault.CALLER_ERRORS;
+    scenario.services = scenario.hasCaller ? 2 : 1;
+    scenario.accepted =
+        List.of("shop/other:errors", "shop/service0:" + (fault == Fault.SLOW ? "4xx" : "slow"));
+    assertThat(run().failure()).endsWith("add --accept=shop/" + effect);
+    scenario.accepted = List.of("shop/" + effect);
+    assertThat(run()).matches(it -> it.isPublished() && it.harmedBatches() > 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Registration.class)
+  void switchesAServiceOffInBatches(Registration registration) {
+    scenario.registration = registration;
+    scenario.fault = Fault.NO_START;
+    scenario.accepted = List.of("shop/service0:stopped");
+    assertThat(run()).matches(it -> it.isPublished() && it.harmedBatches() == 4);
+  }
+
+  /** The first responses take up to 10 s, so a load balancer may eject the instance. */
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(ints = {3, 30})
+  void waitsForASevereColdStart(int rate) {
+    scenario.rate = rate;
+    scenario.latencyMillis = 500;
+    scenario.coldStart = 90;
+    assertThat(repeat(5)).allMatch(Result::isPublished);
   }
 
   @Test
@@ -115,7 +186,13 @@ class RolloutScenarioTest {
     all.forEach(result -> trace.accept(result.toString()));
 
     List<Result> correct = select(all, it -> it.scenario().fault == Fault.NONE);
-    List<Result> faulty = select(all, it -> it.scenario().fault != Fault.NONE);
+    List<Result> faulty =
+        select(
+            all, it -> it.scenario().fault != Fault.NONE && !it.scenario().isHiddenByLongPolls());
+    List<Result> hidden = select(all, it -> it.scenario().isHiddenByLongPolls() && it.hasShown());
+    System.out.printf(
+        "a delay beside long polls is not published: %d of %d%n",
+        select(hidden, it -> !it.isPublished()).size(), hidden.size());
     List<Result> early = select(faulty, it -> !it.scenario().isLate());
     List<Result> late = select(faulty, it -> it.scenario().isLate() && it.hasShown());
     List<Result> withTraffic = select(early, it -> it.scenario().rate > 0);

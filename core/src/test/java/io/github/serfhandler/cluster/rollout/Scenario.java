@@ -96,6 +96,11 @@ final class Scenario {
   /** How long a process works with the new value before the fault shows. */
   int faultDelay;
 
+  /** The share of the requests that {@code FEW_ERRORS} breaks. */
+  double fewErrors = 0.05;
+
+  List<String> accepted = List.of();
+
   final Set<Disturbance> disturbances = EnumSet.noneOf(Disturbance.class);
 
   static Scenario of(long seed) {
@@ -168,6 +173,11 @@ final class Scenario {
 
   private static <T> T pick(SplittableRandom random, List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
+  }
+
+  /** HAProxy's counters show only the mean response time, which long polls dominate. */
+  boolean isHiddenByLongPolls() {
+    return fault == Fault.SLOW && longPolls > 0;
   }
 
   boolean isLate() {

@@ -14,6 +14,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.antientropy.Gossip;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.discovery.SimulatedDiscovery;
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.json.JsonObject;
 import java.net.InetSocketAddress;
@@ -173,7 +174,7 @@ final class ScenarioRun {
     double own =
         process.isFailing || process.fault == Fault.ALL_ERRORS
             ? 1
-            : process.fault == Fault.FEW_ERRORS ? 0.05 : 0;
+            : process.fault == Fault.FEW_ERRORS ? scenario.fewErrors : 0;
     double called = scenario.hasCaller && process.service.equals(CALLER) ? callerErrors : 0;
     return Math.min(1, own + called + scenario.errors + sharedErrors);
   }
@@ -223,10 +224,10 @@ final class ScenarioRun {
   }
 
   /** Returns the share of the requests that a fault harms. */
-  private static double harm(Fault fault) {
+  private double harm(Fault fault) {
     return switch (fault) {
       case NONE -> 0;
-      case FEW_ERRORS -> 0.05;
+      case FEW_ERRORS -> scenario.fewErrors;
       case HALF_HANG -> 0.5;
       default -> 1;
     };
@@ -318,7 +319,12 @@ final class ScenarioRun {
     return RolloutCoordinator.of(
         host,
         new RolloutCoordinator.Options(
-            Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty()),
+            Rollout.SOAK,
+            Rollout.TIMEOUT,
+            Publisher.Limits.DEFAULT,
+            Optional.empty(),
+            List.of(),
+            AcceptedEffects.parse(scenario.accepted)),
         new RolloutCoordinator.Observer() {},
         Update.of(
             KEY, SimulatedRollout.NEW.number(), JsonObject.builder().put("v", "new").build()));
