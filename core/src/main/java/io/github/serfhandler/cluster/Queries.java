@@ -8,6 +8,7 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedT
 import io.github.serfhandler.cluster.rollout.BatchQuery;
 import io.github.serfhandler.cluster.rollout.BatchResponse;
 import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.cluster.status.SuspectQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.publish.ConfigEvent;
@@ -27,7 +28,8 @@ import java.util.Set;
 /**
  * Declares the queries between nodes. To add a query, declare it here with {@code reserve} and
  * register its responder in {@code QueryModule}. Names and encodings never change, because released
- * versions use them. Each responder keeps its response within Serf's size limit.
+ * versions use them. Each responder keeps its response within Serf's size limit, which needs a row
+ * in {@code QuerySizeTest}.
  */
 public final class Queries {
   private static final Set<String> RESERVED = new HashSet<>();
@@ -68,6 +70,10 @@ public final class Queries {
       reserve(
           QueryType.of(
               TrafficQuery.NAME, TrafficQuery::payload, TrafficQuery::parse, TrafficReport::parse));
+  public static final QueryType<SuspectQuery, NodeStatus> SUSPECT =
+      reserve(
+          QueryType.of(
+              SuspectQuery.NAME, SuspectQuery::payload, SuspectQuery::parse, NodeStatus::parse));
 
   /** The queries that {@code ConfigHandler} serves from its queue. They are loaded separately. */
   public static final class Config {

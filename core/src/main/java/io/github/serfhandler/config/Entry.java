@@ -25,6 +25,9 @@ public record Entry(
   /** The prefix of the origin of versions that come from a configuration source. */
   public static final String STORE = "store: ";
 
+  /** The origin of a version that was found in a value file without a history. */
+  static final String FILE = "the file";
+
   /** Creates an entry for a content whose JSON fields are sorted by name. */
   public Entry(Version version, String time, String origin, Optional<String> signature, int size) {
     this(version, time, origin, signature, size, "", Authorship.UNKNOWN);
@@ -35,6 +38,11 @@ public record Entry(
     // Nodes sort the fields of signed updates, so their order is irrelevant.
     return version.hasContentOf(update.version())
         && (signature.isPresent() || order.equals(update.order()));
+  }
+
+  /** Returns whether the version was found in a value file without a history. */
+  public boolean isFromFile() {
+    return origin.equals(FILE);
   }
 
   /** Returns whether the version comes from a configuration source. */

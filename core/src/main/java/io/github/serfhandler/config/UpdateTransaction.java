@@ -163,7 +163,7 @@ final class UpdateTransaction {
   /** Returns a history file for the version that an unmanaged value file contains. */
   private KeyHistoryFile recordOf(Update update) {
     byte[] content = update.content().orElse(JsonObject.EMPTY).line();
-    return KeyHistoryFile.of(entry(update, "the file", content), content);
+    return KeyHistoryFile.of(entry(update, Entry.FILE, content), content);
   }
 
   private Entry entry(Update update, String from, byte[] content) {

@@ -142,6 +142,7 @@ public enum ProblemCode {
   EPHEMERAL_NODE_FAILED(127, Kind.NODE),
   CONFIG_HANDLER_MISSING(128, Kind.HANDLER),
   KV_DISABLED(129, Kind.MACHINE),
+  FAILED_AFTER_CHANGE(130, Kind.SERVICE),
   ROLLOUT_UNVERIFIED(131, Kind.CONFIG);
 
   private final int number;
@@ -176,10 +177,15 @@ public enum ProblemCode {
    * Returns whether the problem can exist although all instances of its service are in rotation.
    */
   public boolean isIndependentOfRotation() {
-    return this == INSTANCE_OUTLIER
-        || this == REQUESTS_FAILING
+    return isOfRequests()
+        || this == FAILED_AFTER_CHANGE
         || this == CHECK_UNSTABLE
         || this == MULTIPLE_ACTIVE;
+  }
+
+  /** Returns whether a load balancer reports the problem because requests fail. */
+  public boolean isOfRequests() {
+    return this == INSTANCE_OUTLIER || this == REQUESTS_FAILING;
   }
 
   /** Returns the kind of the problems that are created with this code. */

@@ -39,6 +39,9 @@ public final class ProblemList {
    */
   private static final long START_MILLIS = 10_000;
 
+  /** How long a restarted daemon may need to detect failing requests again. */
+  private static final long REDETECTION_MILLIS = 60_000;
+
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::severity)
           .thenComparing(Problem::kind)
@@ -53,6 +56,10 @@ public final class ProblemList {
   /** The detection time of each problem, keyed by its identity. */
   @GuardedBy("this")
   private Map<String, Long> times = new HashMap<>();
+
+  /** The saved detection times of failing requests that have not been detected again yet. */
+  @GuardedBy("this")
+  private final Map<String, Long> awaited = new HashMap<>();
 
   private volatile List<Problem> last = List.of();
   private volatile List<Problem> lastOwn = List.of();
@@ -105,6 +112,9 @@ public final class ProblemList {
   public synchronized void restore(List<Problem> saved) {
     for (Problem problem : saved) {
       times.putIfAbsent(problem.identity(), problem.since());
+      if (problem.code().isOfRequests()) {
+        awaited.putIfAbsent(problem.identity(), problem.since());
+      }
     }
   }
 
@@ -141,6 +151,8 @@ public final class ProblemList {
       }
       problems.add(problem.found(since));
     }
+    awaited.keySet().removeIf(one -> next.containsKey(one) || now - started > REDETECTION_MILLIS);
+    next.putAll(awaited);
     times = next;
     lastFound = Collections.unmodifiableMap(detectionTimes);
     last =

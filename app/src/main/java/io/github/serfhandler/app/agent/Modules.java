@@ -47,6 +47,7 @@ final class Modules {
     SourceModule sources = modules.add(new SourceModule(context, config));
     modules.add(new MetadataModule(context, config, replication.exchange.local()));
     modules.add(new RequestModule(context));
+    modules.add(new SuspectModule(context, config.replica, handlers.handlers.queries()));
     modules.add(new QueryModule(context, handlers.handlers, files.files));
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);

@@ -107,6 +107,9 @@ final class RelayMessages {
     if (name.equals(Queries.DEPENDENCIES.name())) {
       return encodedAgain(Queries.DEPENDENCIES, payload);
     }
+    if (name.equals(Queries.SUSPECT.name())) {
+      return encodedAgain(Queries.SUSPECT, payload);
+    }
     if (name.equals(Queries.REACHABILITY.name())) {
       return encodedAgain(Queries.REACHABILITY, payload);
     }

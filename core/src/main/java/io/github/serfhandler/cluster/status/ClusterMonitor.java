@@ -99,6 +99,7 @@ public final class ClusterMonitor
   private final System.Logger log;
   private final ReasonQueries reasons;
   private final ReachabilityMonitor reach;
+  private final SuspectChanges suspects;
   private final GossipBudget budget;
   private final WorkerThread worker = WorkerThread.shared();
 
@@ -214,6 +215,7 @@ public final class ClusterMonitor
     this.log = log;
     this.reasons = new ReasonQueries(agent, budget, log, System::nanoTime);
     this.reach = new ReachabilityMonitor(nanoTime, log);
+    this.suspects = new SuspectChanges(clock);
     this.budget = budget;
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
@@ -237,6 +239,11 @@ public final class ClusterMonitor
    */
   public ReachabilityMonitor reach() {
     return reach;
+  }
+
+  /** Returns the recent configuration changes on this node. */
+  public SuspectChanges suspects() {
+    return suspects;
   }
 
   /**
@@ -454,6 +461,9 @@ public final class ClusterMonitor
       }
       priority = isRecent(watchedAt) ? Priority.PROMPT : Priority.BACKGROUND;
       queries = status.incomplete().isEmpty() && !wantsUses() ? 1 : QUERIES_WITH_PROBLEMS;
+      queries +=
+          Math.min(
+              StatusQuery.MAX_SUSPECT_QUERIES, status.suspectQueries(snapshot.catalog()).size());
     }
     long wait = budget.tryAcquire(priority, queries);
     if (wait > 0) {
@@ -566,6 +576,7 @@ public final class ClusterMonitor
             own == null ? "" : own.cluster(products),
             own == null ? List.of() : own.rollouts())
         .withObservations(!reach.uses().isEmpty(), problems.found())
+        .withFlag(NodeStatus.Flag.HAS_CHANGES, suspects.hasChanges())
         .payload();
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.cluster.status;
 
 import static java.util.Objects.requireNonNull;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
@@ -18,11 +19,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The responses of all nodes to one status query. Immutable.
@@ -33,12 +36,19 @@ import java.util.TreeSet;
  * @param failed the members that the local node saw as failed at that time
  * @param ports the result of probing the Serf port of nodes that the local node cannot see, by node
  *     name
+ * @param suspects the responses to the {@link #suspectQueries}
  */
 public record ClusterStatus(
     Map<String, NodeStatus> answers,
     Set<String> asked,
     Set<String> failed,
-    Map<String, Port> ports) {
+    Map<String, Port> ports,
+    List<Problem> suspects) {
+  /**
+   * The number of nodes that a {@link SuspectQuery} asks. Their names always fit into its filter.
+   */
+  private static final int MAX_WITNESSES = 5;
+
   /** The empty status, used before the first query. */
   public static final ClusterStatus NONE =
       new ClusterStatus(Map.of(), Set.of(), Set.of(), Map.of());
@@ -48,6 +58,54 @@ public record ClusterStatus(
     asked = Set.copyOf(asked);
     failed = Set.copyOf(failed);
     ports = Map.copyOf(ports);
+    suspects = List.copyOf(suspects);
+  }
+
+  public ClusterStatus(
+      Map<String, NodeStatus> answers,
+      Set<String> asked,
+      Set<String> failed,
+      Map<String, Port> ports) {
+    this(answers, asked, failed, ports, List.of());
+  }
+
+  /**
+   * Returns a query, with the nodes to ask, for each service whose requests fail and whose nodes
+   * have recent changes. It has the earliest time that a load balancer reports.
+   */
+  Map<SuspectQuery, List<String>> suspectQueries(Catalog catalog) {
+    Map<String, Long> failing = new TreeMap<>();
+    answers.values().stream()
+        .flatMap(status -> status.problems().stream())
+        .filter(one -> one.code().isOfRequests() && one.since() > 0)
+        .forEach(one -> failing.merge(one.about(), one.since(), Math::min));
+    Map<SuspectQuery, List<String>> queries = new LinkedHashMap<>();
+    failing.forEach(
+        (service, since) -> {
+          SuspectQuery query = new SuspectQuery(service, since);
+          queries.put(
+              query,
+              nodes(status -> status.flags().contains(NodeStatus.Flag.HAS_CHANGES)).stream()
+                  .filter(name -> catalog.node(name).filter(query::concerns).isPresent())
+                  .limit(MAX_WITNESSES)
+                  .toList());
+        });
+    queries.values().removeIf(List::isEmpty);
+    return queries;
+  }
+
+  /** Returns the load balancers that report failing requests to a service. */
+  Set<String> balancers(String service) {
+    return nodes(
+        status ->
+            status.problems().stream()
+                .anyMatch(one -> one.code().isOfRequests() && one.about().equals(service)));
+  }
+
+  private Set<String> nodes(Predicate<NodeStatus> filter) {
+    Set<String> nodes = new TreeSet<>(answers.keySet());
+    nodes.removeIf(node -> !filter.test(requireNonNull(answers.get(node))));
+    return nodes;
   }
 
   /**
@@ -59,7 +117,7 @@ public record ClusterStatus(
     }
     Set<String> others = new TreeSet<>(asked);
     others.remove(node);
-    return new ClusterStatus(answers, others, failed, ports);
+    return new ClusterStatus(answers, others, failed, ports, suspects);
   }
 
   /**
@@ -182,9 +240,7 @@ public record ClusterStatus(
 
   /** Returns the nodes that consume services. */
   Set<String> consumers() {
-    Set<String> consumers = new TreeSet<>(answers.keySet());
-    consumers.removeIf(node -> !requireNonNull(answers.get(node)).isConsumer());
-    return consumers;
+    return nodes(NodeStatus::isConsumer);
   }
 
   /** Returns the known nodes updated with the results of this query. */
@@ -218,7 +274,7 @@ public record ClusterStatus(
    *     ignored
    */
   public List<Problem> problems(Snapshot snapshot) {
-    List<Problem> problems = new ArrayList<>();
+    List<Problem> problems = new ArrayList<>(suspects);
     addSilent(snapshot, problems);
     different()
         .forEach(

@@ -21,10 +21,13 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -55,7 +58,22 @@ public record NodeStatus(
     String cluster,
     List<RolloutProgress> rollouts,
     boolean isConsumer,
-    Map<String, Long> found) {
+    Map<String, Long> found,
+    Set<Flag> flags) {
+  /** Further facts, which are sent as the bits of one number. Earlier releases send none. */
+  public enum Flag {
+    /** The node has recent configuration changes, and responds to a {@link SuspectQuery}. */
+    HAS_CHANGES(1),
+    KEYS_OMITTED(2),
+    ROLLOUTS_OMITTED(4);
+
+    private final int bit;
+
+    Flag(int bit) {
+      this.bit = bit;
+    }
+  }
+
   /**
    * The name of the query. Its payload is empty, or the name of a node whose daemon has started.
    */
@@ -127,6 +145,7 @@ public record NodeStatus(
     keys = Map.copyOf(keys);
     rollouts = List.copyOf(rollouts);
     found = Map.copyOf(found);
+    flags = Set.copyOf(flags);
   }
 
   /** Creates the status of a node that consumes no services and has seen no cluster problems. */
@@ -147,7 +166,8 @@ public record NodeStatus(
         cluster,
         rollouts,
         /* isConsumer= */ false,
-        Map.of());
+        Map.of(),
+        Set.of());
   }
 
   /** Returns a copy with the node's consumer flag and as many of the first-seen times as fit. */
@@ -161,7 +181,35 @@ public record NodeStatus(
       }
     }
     return new NodeStatus(
-        version, problems, omittedProblems, failed, keys, cluster, rollouts, usesServices, fitting);
+        version,
+        problems,
+        omittedProblems,
+        failed,
+        keys,
+        cluster,
+        rollouts,
+        usesServices,
+        fitting,
+        flags);
+  }
+
+  /** Returns a copy that has the flag if it applies. */
+  NodeStatus withFlag(Flag flag, boolean applies) {
+    Set<Flag> all = new HashSet<>(flags);
+    if (applies) {
+      all.add(flag);
+    }
+    return new NodeStatus(
+        version,
+        problems,
+        omittedProblems,
+        failed,
+        keys,
+        cluster,
+        rollouts,
+        isConsumer,
+        found,
+        all);
   }
 
   /**
@@ -204,7 +252,9 @@ public record NodeStatus(
       }
     }
     NodeStatus none =
-        new NodeStatus(version, List.of(), problems.size(), failed, fitting, cluster, first);
+        new NodeStatus(version, List.of(), problems.size(), failed, fitting, cluster, first)
+            .withFlag(Flag.KEYS_OMITTED, fitting.size() < keys.size())
+            .withFlag(Flag.ROLLOUTS_OMITTED, first.size() < rollouts.size());
     for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
       NodeStatus all = none.with(problems, max);
       if (all.omittedProblems == 0) {
@@ -225,7 +275,17 @@ public record NodeStatus(
       List<Problem> more = new ArrayList<>(status.problems);
       more.add(shorten(problem, maxText));
       NodeStatus next =
-          new NodeStatus(version, more, all.size() - more.size(), failed, keys, cluster, rollouts);
+          new NodeStatus(
+              version,
+              more,
+              all.size() - more.size(),
+              failed,
+              keys,
+              cluster,
+              rollouts,
+              isConsumer,
+              found,
+              flags);
       if (next.payload(0).length > MAX_BYTES) {
         break;
       }
@@ -295,6 +355,9 @@ public record NodeStatus(
     }
     if (isConsumer) {
       json.put("uses", true);
+    }
+    if (!flags.isEmpty()) {
+      json.put("x", flags.stream().mapToInt(flag -> flag.bit).sum());
     }
     if (!found.isEmpty()) {
       JsonObject.Builder times = JsonObject.builder();
@@ -390,6 +453,7 @@ public record NodeStatus(
     json.member("found")
         .map(times -> times.asObject().members())
         .ifPresent(times -> times.forEach((problem, time) -> found.put(problem, time.asLong())));
+    long bits = json.member("x").map(JsonValue::asLong).orElse(0L);
     return new NodeStatus(
         json.required("version").asText(),
         problems,
@@ -399,6 +463,9 @@ public record NodeStatus(
         json.member("fleet").map(JsonValue::asText).orElse(""),
         rollouts,
         json.member("uses").isPresent(),
-        found);
+        found,
+        Stream.of(Flag.values())
+            .filter(flag -> (bits & flag.bit) != 0)
+            .collect(Collectors.toSet()));
   }
 }

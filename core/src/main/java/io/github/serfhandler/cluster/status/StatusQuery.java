@@ -15,12 +15,17 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.memberlist.GossipKeyProbe;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.Names;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -36,6 +41,9 @@ import java.util.TreeSet;
 public final class StatusQuery {
   /** The connect timeout for a node in the same network. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Limits the gossip and the delay when the requests to many services fail. */
+  static final int MAX_SUSPECT_QUERIES = 4;
 
   private final ClusterQuery nodes;
   private final Snapshot snapshot;
@@ -158,8 +166,41 @@ public final class StatusQuery {
         add(nodes.only(question, again));
         found.putAll(ports(endpoints.keySet(), silent.await(CONNECT_TIMEOUT)));
       }
-      return status(found);
+      return withSuspects(status(found), question.build().end());
     }
+  }
+
+  /** Adds the configuration changes that preceded failing requests. Otherwise it sends nothing. */
+  private ClusterStatus withSuspects(ClusterStatus status, QueryEnd end) {
+    List<Problem> suspects = new ArrayList<>();
+    List<String> skipped = new ArrayList<>();
+    int sent = 0;
+    for (var one : status.suspectQueries(snapshot.catalog()).entrySet()) {
+      String service = one.getKey().service();
+      if (sent++ >= MAX_SUSPECT_QUERIES) {
+        skipped.add(service);
+        continue;
+      }
+      nodes
+          .only(Queries.SUSPECT.request(one.getKey()).end(end), one.getValue())
+          .decode(Queries.SUSPECT)
+          .values()
+          .stream()
+          .flatMap(response -> response.problems().stream())
+          .findFirst()
+          .ifPresent(problem -> suspects.add(problem.on(status.balancers(service))));
+    }
+    if (!skipped.isEmpty()) {
+      suspects.add(
+          Problem.of(
+                  Problem.Severity.NOTE,
+                  ProblemCode.STATUS_INCOMPLETE,
+                  "too many services fail to look up the configuration changes of each")
+              .because("skipped: " + Names.of(skipped))
+              .fix("run on their nodes: serf-handler history"));
+    }
+    return new ClusterStatus(
+        status.answers(), status.asked(), status.failed(), status.ports(), suspects);
   }
 
   /** Returns those probed nodes whose Serf agent runs, but rejects the key of this node. */

@@ -112,6 +112,12 @@ public final class WhyCommand {
       List<WhyInstance> instances = new ArrayList<>();
       for (String one : named.isEmpty() ? Set.of(service) : named) {
         instances.addAll(command.explain(one, named.isEmpty() ? "" : typed));
+        if (!named.isEmpty() || invocation.value(Rows.FORMAT)) {
+          // These forms of the output have no list of problems.
+          command.problemsInRotation(ServiceTags.withoutPort(one)).stream()
+              .filter(problem -> problem.code() == ProblemCode.FAILED_AFTER_CHANGE)
+              .forEach(problem -> command.warnings.add(problem.toString()));
+        }
       }
       command.warnings.stream().distinct().forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
