@@ -285,7 +285,8 @@ public record ConfigStatus(
       object.put("t", key.time());
     }
     if (!key.reason().isEmpty()) {
-      object.put("why", key.reason());
+      boolean isWide = size(JsonValue.of(key.reason())) > 2 * MAX_REASON;
+      object.put("why", isWide ? SafeText.shorten(key.reason(), MAX_REASON / 2) : key.reason());
     }
     if (key.order().isPresent()) {
       object.put("w", key.order().get());

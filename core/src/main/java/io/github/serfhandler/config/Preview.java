@@ -17,6 +17,7 @@ public record Preview(String rejection, String effects) {
   public static final String SIGNED_TEXT = "preview";
 
   private static final int MAX_TEXT = 280;
+  private static final int MAX_BYTES = 880;
 
   /** Shortens the texts so that the response fits Serf's size limit. */
   public Preview {
@@ -26,7 +27,17 @@ public record Preview(String rejection, String effects) {
 
   /** Returns the payload of the response. */
   public byte[] payload() {
-    return JsonObject.builder().put("why", rejection).put("then", effects).build().line();
+    for (int max = MAX_TEXT; ; max /= 2) { // A character can take several bytes.
+      byte[] payload =
+          JsonObject.builder()
+              .put("why", SafeText.shorten(rejection, max))
+              .put("then", SafeText.shorten(effects, max))
+              .build()
+              .line();
+      if (payload.length <= MAX_BYTES) {
+        return payload;
+      }
+    }
   }
 
   /**

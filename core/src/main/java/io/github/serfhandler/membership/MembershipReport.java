@@ -78,6 +78,11 @@ public record MembershipReport(
         .decode(QUERY);
   }
 
+  /** Returns whether the report, which is sorted, was cut off before a name. */
+  public boolean mayOmit(String name) {
+    return hasMore && !absent.isEmpty() && name.compareTo(absent.get(absent.size() - 1)) > 0;
+  }
+
   /** Returns whether the payload of a status query requests this report. */
   public static boolean isRequest(String payload) {
     return payload.startsWith(PREFIX);

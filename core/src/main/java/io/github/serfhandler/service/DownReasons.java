@@ -30,6 +30,12 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   /** The result when no node has responded. */
   public static final DownReasons NONE = new DownReasons(Map.of());
 
+  /** The entry that marks a response which omits services. No service has this key. */
+  public static final Map<String, Reason> TRUNCATED = Map.of("?", Reason.other("more"));
+
+  /** A shorter reason would not tell a drain from a failure. */
+  private static final int MIN_REASON = 25;
+
   private static final int MAX_REASON = 200;
 
   private static final int MAX_ANSWER = 800;
@@ -86,24 +92,38 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   }
 
   /**
-   * Encodes this node's response. Long reasons are truncated so that the response fits its size
-   * limit.
+   * Encodes this node's response. Long reasons are truncated, and then services are omitted, so
+   * that the response fits its size limit.
    *
    * @param reasons the reasons by {@link #key}
    */
   public static byte[] answer(Map<String, Reason> reasons) {
-    byte[] answer = new byte[0];
-    for (int max = MAX_REASON; max > 0; max /= 2) {
-      int length = max;
-      answer =
-          json(reasons, reason -> SafeText.shorten(LegacyReasons.write(reason), length))
-              .compact()
-              .getBytes(UTF_8);
+    for (int max = MAX_REASON; max >= MIN_REASON; max /= 2) {
+      byte[] answer = encode(reasons, max);
       if (answer.length <= MAX_ANSWER) {
+        return answer;
+      }
+    }
+    Map<String, Reason> fitting = new TreeMap<>(TRUNCATED);
+    for (Map.Entry<String, Reason> one : reasons.entrySet()) {
+      fitting.put(one.getKey(), one.getValue());
+      if (encode(fitting, MIN_REASON).length > MAX_ANSWER) {
+        fitting.remove(one.getKey());
         break;
       }
     }
-    return answer;
+    return encode(fitting, MIN_REASON);
+  }
+
+  private static byte[] encode(Map<String, Reason> reasons, int maxChars) {
+    return json(reasons, reason -> SafeText.shorten(LegacyReasons.write(reason), maxChars))
+        .compact()
+        .getBytes(UTF_8);
+  }
+
+  /** Returns whether the response of a node omits services. */
+  public boolean isTruncated(String node) {
+    return byNode.getOrDefault(node, Map.of()).keySet().containsAll(TRUNCATED.keySet());
   }
 
   /** Parses a node's response, and returns its reasons by {@link #key}. */

@@ -8,6 +8,8 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A Serf query that asks all nodes whether their generated files and load balancers have taken a
@@ -38,6 +41,26 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
 
   public DrainAckQuery {
     services = List.copyOf(services);
+  }
+
+  /** Returns queries that each fit Serf's size limit, and together cover all services. */
+  public List<DrainAckQuery> split() {
+    if (services.size() <= 1 || QueryRequest.hasRoom(Payload.of(payload()), List.of())) {
+      return List.of(this);
+    }
+    int half = services.size() / 2;
+    return Stream.of(services.subList(0, half), services.subList(half, services.size()))
+        .flatMap(some -> new DrainAckQuery(node, some, inUse).split().stream())
+        .toList();
+  }
+
+  /** Combines one node's responses to the parts of a {@link #split} query. */
+  public static String merge(List<String> responses, int parts) {
+    return responses.stream()
+        .filter(one -> !one.equals(OK))
+        .findFirst()
+        .orElse(
+            responses.size() == parts ? OK : NOT_YET.write("it has not confirmed all services"));
   }
 
   /** Returns the payload that {@link #parse} reads. */

@@ -39,6 +39,7 @@ import java.util.stream.Collectors;
  * @param isInferred whether the dependency is only inferred: a program has looked up the service,
  *     and no instance was ever reached
  * @param isInDoubt whether a connection has just failed, which may be transient
+ * @param omitsNodes whether some unreachable nodes did not fit into the response
  */
 public record ConsumerReport(
     String node,
@@ -48,10 +49,24 @@ public record ConsumerReport(
     int reached,
     SortedMap<String, Reason> unreached,
     boolean isInferred,
-    boolean isInDoubt) {
+    boolean isInDoubt,
+    boolean omitsNodes) {
 
   public ConsumerReport {
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
+  }
+
+  /** Creates a complete report. */
+  public ConsumerReport(
+      String node,
+      String program,
+      String service,
+      int instances,
+      int reached,
+      SortedMap<String, Reason> unreached,
+      boolean isInferred,
+      boolean isInDoubt) {
+    this(node, program, service, instances, reached, unreached, isInferred, isInDoubt, false);
   }
 
   /** Returns whether the consumer is a load balancer. */
@@ -81,7 +96,7 @@ public record ConsumerReport(
             + "reaches %d of %d instance%s of %s"
                 .formatted(reached, instances, instances == 1 ? "" : "s", service);
     return Problem.of(severity(consumers), ProblemCode.INSTANCE_UNREACHABLE, text)
-        .because(reason())
+        .because(reason() + (omitsNodes ? "; further nodes did not fit in the response" : ""))
         .fix(remedy())
         .naming(service)
         .on(List.of(node));
@@ -101,6 +116,7 @@ public record ConsumerReport(
   boolean isDisputedBy(Collection<ConsumerReport> consumers) {
     return reached > 0
         && !unreached.isEmpty()
+        && (!omitsNodes || consumers.stream().anyMatch(ConsumerReport::reachesAll))
         && unreached.keySet().stream()
             .allMatch(name -> consumers.stream().anyMatch(user -> user.reaches(name)));
   }

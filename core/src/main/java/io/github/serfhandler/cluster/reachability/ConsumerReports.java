@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -73,6 +74,7 @@ public record ConsumerReports(
   private static final String CONNECTING = "connecting";
   private static final String GUESS = "g";
   private static final String DOUBT = "d";
+  private static final String OMITS_NODES = "m";
 
   public ConsumerReports {
     uses = Map.copyOf(uses);
@@ -144,15 +146,22 @@ public record ConsumerReports(
     values.add(JsonValue.of((long) use.instances()));
     if (!use.reachesAll() || use.isInDoubt()) {
       values.add(JsonValue.of((long) use.reached()));
-      values.add(JsonValue.of((use.isInferred() ? GUESS : "") + (use.isInDoubt() ? DOUBT : "")));
+      int named = 0;
       JsonObject.Builder reasons = JsonObject.builder();
       List<Map.Entry<Reason, List<String>>> first =
           use.byReason().entrySet().stream().limit(3).toList();
       for (Map.Entry<Reason, List<String>> one : first) {
+        List<String> nodes = fitting(one.getValue(), MAX_NAME_BYTES / first.size());
+        named += nodes.size();
         reasons.put(
             SafeText.shorten(LegacyReasons.write(one.getKey()), MAX_TEXT),
-            JsonArray.ofTexts(fitting(one.getValue(), MAX_NAME_BYTES / first.size())));
+            JsonArray.ofTexts(nodes));
       }
+      values.add(
+          JsonValue.of(
+              (use.isInferred() ? GUESS : "")
+                  + (use.isInDoubt() ? DOUBT : "")
+                  + (named < use.unreached().size() ? OMITS_NODES : "")));
       values.add(reasons.build());
     }
     return JsonArray.of(values);
@@ -220,7 +229,8 @@ public record ConsumerReports(
         (int) reached,
         unreached,
         marks.contains(GUESS),
-        marks.contains(DOUBT));
+        marks.contains(DOUBT),
+        marks.contains(OMITS_NODES));
   }
 
   /** Sanitizes and shortens a string from another node for display. */
@@ -335,6 +345,17 @@ public record ConsumerReports(
             }
           }
         });
+    if (!truncated.isEmpty()) {
+      problems.add(
+          Problem.of(
+                  Problem.Severity.NOTE,
+                  ProblemCode.STATUS_INCOMPLETE,
+                  "the lists of consumers are incomplete")
+              .because(
+                  "the node consumes more services than fit in its response, in which failures come first")
+              .fix("for one service, run: serf-handler why SERVICE")
+              .on(new TreeSet<>(truncated)));
+    }
     return problems;
   }
 

@@ -301,13 +301,24 @@ public record ClusterStatus(
                     Problem.warning(
                             ProblemCode.NODE_LOST_MEMBERS,
                             "the node cannot reach members that other nodes can reach")
-                        .because("only this node reports as failed: " + Names.of(names))
+                        .because(
+                            answers.values().stream().anyMatch(one -> one.failed().more())
+                                ? "this node reports as failed: "
+                                    + Names.of(names)
+                                    + "; the lists of failed nodes are truncated, so there may be others"
+                                : "only this node reports as failed: " + Names.of(names))
                         .fix("check the network and the CPU load of that node")
                         .naming(node)
                         .on(List.of(node)));
               }
             });
     addForgotten(snapshot, problems);
+    addOmitted(
+        NodeStatus.Flag.KEYS_OMITTED,
+        "status does not compare the configuration of all products",
+        problems);
+    addOmitted(
+        NodeStatus.Flag.ROLLOUTS_OMITTED, "status may not list all rolling updates", problems);
     Set<String> nodesOfOtherCluster = nodesOfOtherCluster();
     if (!nodesOfOtherCluster.isEmpty()) {
       problems.add(
@@ -336,6 +347,17 @@ public record ClusterStatus(
           }
         });
     return problems;
+  }
+
+  private void addOmitted(NodeStatus.Flag flag, String text, List<Problem> problems) {
+    Set<String> nodes = nodes(status -> status.flags().contains(flag));
+    if (!nodes.isEmpty()) {
+      problems.add(
+          Problem.of(Problem.Severity.NOTE, ProblemCode.STATUS_INCOMPLETE, text)
+              .because("they do not all fit in the node's response")
+              .fix("for all products, run: serf-handler config status")
+              .on(nodes));
+    }
   }
 
   /** Returns whether a node itself reports a problem with its configuration of a product. */
@@ -369,7 +391,10 @@ public record ClusterStatus(
                 Problem.warning(ProblemCode.NODE_FAILED, ClusterProblems.FAILED)
                     .because(
                         "%s reports it as failed; the local Serf agent has restarted and no longer lists it"
-                            .formatted(node))
+                                .formatted(node)
+                            + (requireNonNull(answers.get(node)).failed().more()
+                                ? "; " + node + " knows further failed nodes"
+                                : ""))
                     .fix(
                         names.stream().allMatch(name -> ports.get(name) == Port.OTHER_KEY)
                             ? ClusterProblems.KEY_REMEDY

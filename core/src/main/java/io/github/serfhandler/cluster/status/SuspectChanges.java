@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.status.RecentChange.Type;
 import io.github.serfhandler.config.ConfigStore;
@@ -74,6 +75,9 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   private static final long NOTIFICATION_MILLIS = 10_000;
 
   private static final int MAX_CHANGES = 200;
+
+  /** Leaves room for the command in a response, even with the longest names. */
+  private static final int MAX_REASON = 180;
 
   private record Notification(Key key, Version version, long time, boolean isRenewal) {}
 
@@ -312,7 +316,10 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
             product -> !isOf(query.service(), product) && !node.products().contains(product));
       }
     }
-    List<Problem> found = explain(query.service(), query.since(), common).stream().toList();
+    List<Problem> found =
+        explain(query.service(), query.since(), common).stream()
+            .map(one -> one.because(SafeText.shorten(one.reason(), MAX_REASON)))
+            .toList();
     return NodeStatus.of("", found, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
         .payload();
   }

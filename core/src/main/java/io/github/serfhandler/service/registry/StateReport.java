@@ -197,8 +197,14 @@ record StateReport(
         reasons.put(DownReasons.key(service), downReason(service));
       }
     }
-    registrations.effective().stream()
-        .filter(one -> !known.contains(one.endpoint()) && !one.resolved().product().isEmpty())
+    List<Registration> unannounced =
+        registrations.effective().stream()
+            .filter(one -> !known.contains(one.endpoint()) && !one.resolved().product().isEmpty())
+            .toList();
+    if (unannounced.size() > MAX_UNANNOUNCED) {
+      reasons.putAll(DownReasons.TRUNCATED);
+    }
+    unannounced.stream()
         .limit(MAX_UNANNOUNCED)
         .forEach(
             one -> {

@@ -113,6 +113,7 @@ class ConsumerReportsTest {
     assertThat(sent.truncated()).containsExactly("lb1");
     assertThat(sent.all()).extracting(ConsumerReport::service).contains("shop/web", "shop/s499");
     assertThat(sent.mergeProblems(List.of()))
+        .filteredOn(one -> !one.isNote())
         .singleElement()
         .returns("HAProxy reaches 100 of 1000 instances of shop/web", Problem::text);
   }

@@ -71,12 +71,6 @@ public final class DrainWait {
    */
   private static final Duration FAIL_OPEN_TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * Maximum total length of the service names in a query. Omitting the rest is safe, because all
-   * services of a node change in the same message.
-   */
-  private static final int MAX_NAMES_LENGTH = 600;
-
   private static final Pattern EVERY_PRODUCT = Pattern.compile("\\*");
 
   private final Invocation invocation;
@@ -393,13 +387,9 @@ public final class DrainWait {
         own.filter(node -> node.addr() != null)
             .map(node -> services.stream().map(node::instance).toList())
             .orElse(List.of());
-    List<String> names = new ArrayList<>();
     boolean namesNone = isAll && standbys.isEmpty(); // A query without names means all services.
-    for (ServiceRegistration one : namesNone ? List.<ServiceRegistration>of() : services) {
-      if (String.join("...", names).length() < MAX_NAMES_LENGTH) {
-        names.add(one.toString());
-      }
-    }
+    List<String> names =
+        namesNone ? List.of() : services.stream().map(ServiceRegistration::toString).toList();
     DrainAckQuery query = new DrainAckQuery(self, names, inUse);
     SortedSet<String> expected = cluster.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
@@ -445,18 +435,23 @@ public final class DrainWait {
   }
 
   private void ask(ProductNodes cluster, DrainAckQuery query, Set<String> expected) {
-    cluster
-        .query(Queries.DRAIN_ACK.request(query), expected, /* isForAll= */ answers.isEmpty())
-        .answers()
-        .forEach(
-            (node, answer) -> {
-              String text = answer.text();
-              if (expected.contains(node)
-                  && (text.equals(ResponseToken.OK)
-                      || ResponseToken.NOT_YET.read(text).isPresent())) {
-                answers.put(node, text);
-              }
-            });
+    List<DrainAckQuery> parts = query.split();
+    Map<String, List<String>> responses = new HashMap<>();
+    for (DrainAckQuery part : parts) {
+      cluster
+          .query(Queries.DRAIN_ACK.request(part), expected, /* isForAll= */ answers.isEmpty())
+          .answers()
+          .forEach(
+              (node, answer) -> {
+                String text = answer.text();
+                if (expected.contains(node)
+                    && (text.equals(ResponseToken.OK)
+                        || ResponseToken.NOT_YET.read(text).isPresent())) {
+                  responses.computeIfAbsent(node, any -> new ArrayList<>()).add(text);
+                }
+              });
+    }
+    responses.forEach((node, texts) -> answers.put(node, DrainAckQuery.merge(texts, parts.size())));
   }
 
   /**

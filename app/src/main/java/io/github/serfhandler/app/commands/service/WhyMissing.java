@@ -66,11 +66,13 @@ record WhyMissing(
           snapshot.catalog().problems().stream()
               .filter(problem -> problem.value().contains(wanted.service()))
               .toList();
+      String truncated = truncated(answers, alive);
       alive.removeIf(node -> !isSilent(answers, node));
       return WhyInstance.unannounced(
           service,
           "no node announces it"
               + (alive.isEmpty() ? "" : ", but " + Names.of(alive) + " did not respond")
+              + truncated
               + hint(service, names, problems),
           alive.isEmpty()
               ? "to list all services, run: serf-handler services"
@@ -92,6 +94,7 @@ record WhyMissing(
         name
             + " does not announce it"
             + (isSilent(answers, name) ? ", and serf-handler did not respond there" : "")
+            + truncated(answers, Set.of(name))
             + hint(service, names(node), node.problems());
     return on(name, service, reason.isEmpty() ? finding : reason);
   }
@@ -133,6 +136,13 @@ record WhyMissing(
     return !node.equals(snapshot.self())
         && !answers.byNode().containsKey(node)
         && (known.hasHandler(node) || !known.nodes().containsKey(node));
+  }
+
+  private static String truncated(DownReasons answers, Set<String> nodes) {
+    List<String> names = nodes.stream().filter(answers::isTruncated).toList();
+    return names.isEmpty()
+        ? ""
+        : " (not all services fit in the response of " + Names.of(names) + ")";
   }
 
   private static WhyInstance on(String node, String service, String finding) {

@@ -17,6 +17,7 @@ import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
 /**
  * Removes nodes from all Serf agents and daemons. Confined to one thread.
@@ -121,7 +123,7 @@ final class MemberRemoval {
     while (true) {
       Set<String> nodes = new TreeSet<>();
       Set<String> remembered = new TreeSet<>();
-      reports(names.size() == 1 ? names.iterator().next() : "")
+      reportsAbout(names, this::reports)
           .forEach(
               (node, report) -> {
                 List<String> found = report.absent().stream().filter(names::contains).toList();
@@ -146,6 +148,28 @@ final class MemberRemoval {
       wait.show("waiting for %s to forget %s".formatted(Names.of(nodes), Names.of(remembered)));
       wait.pause(SETTLE_TIME);
     }
+  }
+
+  /**
+   * Returns reports that name one of the nodes if any daemon remembers one. If other absent nodes
+   * fill a response, it asks for each node that may have been cut off.
+   */
+  static Map<String, MembershipReport> reportsAbout(
+      Set<String> names, Function<String, Map<String, MembershipReport>> ask) {
+    if (names.size() == 1) {
+      return ask.apply(names.iterator().next());
+    }
+    Map<String, MembershipReport> all = ask.apply("");
+    Map<String, MembershipReport> last = all;
+    for (String name : names) {
+      if (last.values().stream().anyMatch(one -> !Collections.disjoint(names, one.absent()))) {
+        break;
+      }
+      if (all.values().stream().anyMatch(one -> one.mayOmit(name))) {
+        last = ask.apply(name);
+      }
+    }
+    return last;
   }
 
   static boolean isRunning(Member member) {
