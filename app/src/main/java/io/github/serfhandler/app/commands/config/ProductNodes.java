@@ -217,14 +217,18 @@ public final class ProductNodes {
    * Queries nodes for the rolling updates in progress. Nodes forget a rolling update soon after its
    * last message.
    *
-   * @return empty if no node responds
+   * @return empty if no node responds, or if that of the key may not have fitted into a response
    */
-  Optional<List<RolloutProgress>> rollouts(Collection<String> nodes) {
+  Optional<List<RolloutProgress>> rollouts(Key key, Collection<String> nodes) {
     ClusterQuery.Answers found = query(Queries.STATUS.request(""), nodes, false);
     Collection<NodeStatus> statuses = decode(Queries.STATUS, found, new HashMap<>()).values();
-    return statuses.isEmpty()
-        ? Optional.empty()
-        : Optional.of(statuses.stream().flatMap(status -> status.rollouts().stream()).toList());
+    List<RolloutProgress> all =
+        statuses.stream().flatMap(status -> status.rollouts().stream()).toList();
+    boolean mayBeOmitted =
+        all.stream().noneMatch(one -> one.key().equals(key))
+            && statuses.stream()
+                .anyMatch(one -> one.flags().contains(NodeStatus.Flag.ROLLOUTS_OMITTED));
+    return statuses.isEmpty() || mayBeOmitted ? Optional.empty() : Optional.of(all);
   }
 
   /** Returns the alive nodes. */

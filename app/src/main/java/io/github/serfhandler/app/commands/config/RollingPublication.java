@@ -228,7 +228,7 @@ final class RollingPublication {
       return -1;
     }
     long published = highest(status -> status.version().map(Version::number).orElse(-1L));
-    Optional<List<RolloutProgress>> rollouts = cluster.rollouts(answers.statuses().keySet());
+    Optional<List<RolloutProgress>> rollouts = cluster.rollouts(key, answers.statuses().keySet());
     if (rollouts.isEmpty()) {
       throw new FailedException(
           "cannot roll back %s: %s may have staged a newer version but does not respond; start serf-handler there, or specify the version that all nodes should have: %s --to=VERSION (%s)"

@@ -210,7 +210,7 @@ final class StatusCommand {
     if (trying >= 0) {
       boolean isLed =
           cluster
-              .rollouts(answers.statuses().keySet())
+              .rollouts(key, answers.statuses().keySet())
               .map(all -> all.stream().anyMatch(rollout -> rollout.key().equals(key)))
               .orElse(true);
       return "rolling update to version %d of %s is in progress%s, or abort it: %s"
@@ -298,6 +298,10 @@ final class StatusCommand {
       for (ConfigStatus status : answers.statuses().values()) {
         status.products().forEach(row -> products.add(row.product()));
       }
+      if (answers.statuses().values().stream().anyMatch(ConfigStatus::more)) {
+        invocation.note(
+            "not all products fit in the responses, so one that is in no node's tags may be missing; to see it, run: serf-handler config status PRODUCT");
+      }
     }
     List<@Nullable Object[]> rows = new ArrayList<>();
     String firstDifferent = "";
@@ -316,9 +320,8 @@ final class StatusCommand {
    * Returns responses that cover this product, querying again if it did not fit into one of them.
    */
   private ProductNodes.Answers complete(String product, ProductNodes.Answers answers) {
-    for (String node : cluster.of(product)) {
-      ConfigStatus status = answers.statuses().get(node);
-      if (status != null && status.more() && find(product, status).isEmpty()) {
+    for (ConfigStatus status : answers.statuses().values()) {
+      if (status.more() && find(product, status).isEmpty()) {
         SortedSet<String> nodes = cluster.of(product);
         // Do not wait again for nodes that have already timed out.
         nodes.removeAll(answers.silent());
