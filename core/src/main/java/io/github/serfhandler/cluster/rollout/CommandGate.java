@@ -85,7 +85,8 @@ final class CommandGate implements AutoCloseable {
         words(
             nodes.stream()
                 .flatMap(node -> members.node(node).stream())
-                .map(node -> Addresses.text(node.member().addr()))));
+                .flatMap(node -> Stream.ofNullable(node.member().addr()))
+                .map(Addresses::text)));
   }
 
   /** Any member can choose its name, so a name must stay one word without a shell's wildcards. */

@@ -101,9 +101,10 @@ public final class Rollout {
    * A node on which the version failed, for display. Immutable.
    *
    * @param batch the number of the node's batch
-   * @param reason the reason that the node reported
+   * @param reason the reason that the node or a gate reported
+   * @param isFromNode whether the node's log has the details
    */
-  public record FailedBatch(int batch, String node, String reason) {}
+  public record FailedBatch(int batch, String node, String reason, boolean isFromNode) {}
 
   /** Why a version was not published. Callers use this to decide whether to retry. */
   public enum FailureKind {
@@ -316,7 +317,12 @@ public final class Rollout {
           if (answer.reason().isEmpty()) {
             end(how, "another publisher has aborted the rolling update");
           } else {
-            failed(how, node, answer.reasonText(), describeFault(node, answer));
+            failed(
+                how,
+                node,
+                answer.reasonText(),
+                describeFault(node, answer),
+                /* isFromNode= */ true);
           }
         }
         case READY -> {
@@ -349,7 +355,12 @@ public final class Rollout {
 
   /** Fails the rolling update because of a fault that the node itself cannot see. */
   void failOn(String node, String reason) {
-    failed(FailureKind.FAILED, node, reason, "the update failed on %s: %s".formatted(node, reason));
+    failed(
+        FailureKind.FAILED,
+        node,
+        reason,
+        "the update failed on %s: %s".formatted(node, reason),
+        /* isFromNode= */ false);
   }
 
   private boolean isFaulty(BatchResponse answer) {
@@ -362,14 +373,15 @@ public final class Rollout {
         : "the update failed on %s: %s".formatted(node, answer.reasonText());
   }
 
-  private void failed(FailureKind how, String node, String reason, String text) {
+  private void failed(
+      FailureKind how, String node, String reason, String text, boolean isFromNode) {
     int number =
         batches.stream()
             .filter(one -> one.nodes().contains(node))
             .mapToInt(Batch::number)
             .findAny()
             .orElse(batch);
-    fail(new Failure(how, text, new FailedBatch(number, node, reason), false));
+    fail(new Failure(how, text, new FailedBatch(number, node, reason, isFromNode), false));
   }
 
   private static String rejection(String node, BatchResponse answer) {
@@ -861,7 +873,8 @@ public final class Rollout {
                 FailureKind.NOT_NOW, // The node may have stopped for an unrelated reason.
                 peer.name,
                 "the node stopped responding",
-                peer.name + " stopped responding");
+                peer.name + " stopped responding",
+                /* isFromNode= */ true);
           }
         }
       }

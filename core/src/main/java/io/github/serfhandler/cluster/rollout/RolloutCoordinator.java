@@ -575,7 +575,9 @@ public final class RolloutCoordinator {
       host.offer(update); // Offer it every time, because another publisher may have replaced it.
     }
     boolean isForFew =
-        isStatusRequest && String.join("   ", step.expected()).getBytes(UTF_8).length <= MAX_NAMES;
+        isStatusRequest
+            && String.join("   ", step.expected()).getBytes(UTF_8).length
+                <= MAX_NAMES - Math.max(0, payload.size() - room);
     QueryRequest.Builder question =
         Queries.Config.BATCH
             .request(payload)

@@ -8,7 +8,6 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.cluster.status.RecentChange.Type;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
@@ -201,7 +200,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     long number = event.version.number();
     Optional<RecentChange> known =
         changes.stream().filter(one -> one.key().equals(key) && one.version() == number).findAny();
-    changes.removeIf(one -> one.key().equals(key) && one.type() == Type.STAGED);
+    changes.removeIf(one -> one.key().equals(key) && one.type() == RecentChange.Type.STAGED);
     List<Long> kept = history.stream().map(one -> one.version().number()).toList();
     changes.replaceAll(
         one ->
@@ -211,7 +210,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     List<Entry> older = history.stream().filter(one -> one.version().number() < number).toList();
     List<Long> same = withContent(older, event.version);
     long previous = older.isEmpty() ? RecentChange.NONE : older.get(0).version().number();
-    boolean isRecorded = known.filter(one -> one.type() != Type.STAGED).isPresent();
+    boolean isRecorded = known.filter(one -> one.type() != RecentChange.Type.STAGED).isPresent();
     if ((entry.isEmpty() && !isStaged) || isRecorded || same.contains(previous)) {
       return;
     }
@@ -228,7 +227,10 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     if (known.isPresent()
         || (!event.isRenewal && (entry.isEmpty() || isNew(event, entry.get(), older)))) {
       boolean isFromSource = entry.filter(Entry::isFromStore).isPresent();
-      Type ordinary = isStaged ? Type.STAGED : isFromSource ? Type.FROM_SOURCE : Type.PUBLISHED;
+      RecentChange.Type ordinary =
+          isStaged
+              ? RecentChange.Type.STAGED
+              : isFromSource ? RecentChange.Type.FROM_SOURCE : RecentChange.Type.PUBLISHED;
       if (isStaged && isRollback) {
         return; // Aborting it would restore the bad value.
       }
@@ -239,7 +241,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
               number,
               known.map(RecentChange::time).orElse(event.time),
               previous,
-              isRollback ? Type.ROLLBACK : ordinary,
+              isRollback ? RecentChange.Type.ROLLBACK : ordinary,
               entry.map(one -> one.authorship().by()).orElse("")));
     }
   }

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +20,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +31,7 @@ class RequestGateTest {
   private SimulatedBalancer balancer;
   private SimulatedHost host;
   private UpdateWatches watches;
+  private List<String> command = List.of();
   private long version = SimulatedRollout.NEW.number();
   private final Map<Integer, Long> stagedAt = new HashMap<>();
 
@@ -66,7 +71,12 @@ class RequestGateTest {
         RolloutCoordinator.of(
             host,
             new RolloutCoordinator.Options(
-                soak, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty()),
+                soak,
+                Rollout.TIMEOUT,
+                Publisher.Limits.DEFAULT,
+                Optional.empty(),
+                command,
+                AcceptedEffects.NONE),
             new RolloutCoordinator.Observer() {},
             update);
     for (Optional<Duration> pause = coordinator.step();
@@ -245,6 +255,10 @@ class RequestGateTest {
         .hasSize(3)
         .map(coordinator::requests)
         .containsOnly(FailureRate.NONE);
+    assertThat(coordinator.verification().gaps())
+        .singleElement()
+        .asString()
+        .contains("HAProxy on node0 were not verified");
   }
 
   /**
@@ -260,5 +274,69 @@ class RequestGateTest {
       assertThat(update().rollout().failure()).isEmpty();
     }
     assertThat(balancer.everEjected).isEmpty();
+  }
+
+  @Test
+  void usesALoadBalancerOfAnEarlierReleaseAndSaysSo() throws Exception {
+    start(3, 30);
+    host.legacyBalancer = query -> balancer.traffic.report(query, cluster.now);
+    balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
+    assertRolledBackAtTheCanary(update());
+    balancer.errors = instance -> 0;
+    RolloutCoordinator coordinator = update();
+    assertThat(coordinator.rollout().failure()).isEmpty();
+    assertThat(coordinator.verification().gaps())
+        .singleElement()
+        .asString()
+        .contains("compared only for errors");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void choosesACanaryThatGetsRequests(int used) throws Exception {
+    start(4, 30);
+    IntStream.range(0, 4).filter(i -> i != used).forEach(balancer.outOfRotation::add);
+    pass(Duration.ofSeconds(2));
+    assertThat(update().rollout().batches())
+        .hasSize(4)
+        .first()
+        .returns(List.of("node" + used), Rollout.Batch::nodes);
+  }
+
+  @Test
+  void namesAnEarlierNodeThatIsSilentAtTheEnd() throws Exception {
+    start(3, 30);
+    balancer.errors =
+        instance -> {
+          SimulatedNode node = cluster.nodes.get(instance);
+          if (cluster.tried.size() == 3 && node.lastBatch == 1) {
+            host.busy.add(node.name);
+          }
+          return 0;
+        };
+    assertThat(update().verification().gaps())
+        .singleElement()
+        .asString()
+        .contains("the health of " + String.join("", host.busy) + " after the last batch");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 4})
+  void runsTheCommandOnceAfterEachBatchUntilItFails(int failing, @TempDir Path folder)
+      throws Exception {
+    start(3, 30);
+    Path calls = folder.resolve("calls");
+    command =
+        List.of(
+            "/bin/sh",
+            "-c",
+            "echo $ROLLOUT_NODES >>\"$0\"; [ $ROLLOUT_BATCH != $1 ]",
+            calls.toString(),
+            Integer.toString(failing));
+    assertThat(update().rollout().failure().isPresent()).isEqualTo(failing <= 3);
+    assertThat(Files.readAllLines(calls))
+        .hasSize(Math.min(3, failing))
+        .containsExactlyInAnyOrderElementsOf(
+            cluster.tried.stream().map(node -> node.name).toList());
   }
 }

@@ -14,6 +14,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.antientropy.Gossip;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
+import io.github.serfhandler.haproxy.traffic.RequestReport;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import io.github.serfhandler.haproxy.traffic.TrafficQuery;
 import io.github.serfhandler.haproxy.traffic.TrafficReport;
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -67,6 +69,9 @@ final class SimulatedHost implements RolloutCoordinator.Host {
 
   /** Returns the response of the load balancer on this node; null if the node has none. */
   @Nullable Function<TrafficQuery, Optional<TrafficReport>> balancer;
+
+  /** Like {@link #balancer}, for a load balancer of the release that lacks {@link TrafficQuery}. */
+  @Nullable Function<RequestQuery, RequestReport> legacyBalancer;
 
   final List<Update> published = new ArrayList<>();
 
@@ -202,8 +207,14 @@ final class SimulatedHost implements RolloutCoordinator.Host {
               .map(
                   response ->
                       isObserver(node)
-                          ? RequestQuery.markObserver(response, TrafficQuery.NAME)
+                          ? RequestQuery.markObserver(
+                              response,
+                              legacyBalancer == null ? TrafficQuery.NAME : RequestQuery.NAME)
                           : response);
+    } else if (request.name().equals(RequestQuery.NAME)) {
+      RequestReport report =
+          Objects.requireNonNull(legacyBalancer).apply(RequestQuery.parse(payload));
+      return node -> Optional.of(RequestReport.payload(List.of(report)));
     } else if (request.name().equals(TrafficQuery.NAME)) {
       TrafficQuery query = TrafficQuery.parse(payload);
       cluster.trace.accept("query about batch " + query.batch() + ", " + query.times());

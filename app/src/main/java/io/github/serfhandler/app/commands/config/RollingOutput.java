@@ -231,7 +231,11 @@ final class RollingOutput implements RolloutCoordinator.Observer {
             .formatted(
                 update,
                 hasFailed
-                    ? rollout.failedBatch().map(RollingOutput::failureLocation).orElse("")
+                    ? rollout
+                        .failedBatch()
+                        .filter(FailedBatch::isFromNode)
+                        .map(RollingOutput::failureLocation)
+                        .orElse(reason)
                     : reason));
   }
 
