@@ -122,14 +122,16 @@ class SettingsTableTest {
 
   @Provide
   Arbitrary<Setting<?>> settings() {
-    // Excluded: the path of the file itself is not in the file, rules exist only there, and files
-    // with secrets and a directory with services would have to exist.
+    // Excluded: the path of the file itself is not in the file, rules and commands exist only
+    // there,
+    // and files with secrets and a directory with services would have to exist.
     return Arbitraries.of(
         SettingsTable.ALL.stream()
             .filter(
                 s ->
                     s.inFile()
                         && !s.equals(SettingsTable.CONFIG_RULES)
+                        && !s.equals(SettingsTable.WATCH_VERIFY)
                         && !s.equals(SettingsTable.RPC_AUTH_FILE)
                         && !s.equals(SettingsTable.API_TOKEN_FILE)
                         && !s.equals(SettingsTable.PEER_SECRET_FILE)

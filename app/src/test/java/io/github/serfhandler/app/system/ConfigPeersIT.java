@@ -91,7 +91,7 @@ class ConfigPeersIT {
   void aRollingUpdateStagesALargeValueOnAllNodes() throws IOException {
     publishLargeToAllNodes("rolled");
     PackagedProgram rolled = programs.run(publishLarge("rolled", "y", "--rolling", "--soak=1s"));
-    assertThat(rolled.out()).as(rolled.toString()).contains("healthy on 3 of 3 nodes");
+    assertThat(rolled.out()).as(rolled.toString()).contains("stored on 3 of 3 nodes");
     for (SerfNode node : nodes) {
       assertThat(cluster.files(node).get("rolled")).as(node.name()).contains("yyy");
     }

@@ -236,7 +236,7 @@ class RolloutIT {
       assertThat(cluster.program(node).err()).contains("staged p/older version 2 in batch");
     }
     done(rollout);
-    assertThat(rollout.out()).contains("healthy on 3 of 4 nodes");
+    assertThat(rollout.out()).contains("stored on 3 of 4 nodes");
     assertThat(rollout.err()).contains("could not take part");
   }
 

@@ -143,7 +143,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
           nodes,
           "%s after %d s%s%s"
               .formatted(
-                  isUsed ? "healthy" : "no reader of the value",
+                  isUsed ? "healthy" : "stored, with no known reader,",
                   seconds,
                   requests.isEmpty() ? "" : ", " + requests + " failed",
                   doubt));
@@ -189,10 +189,6 @@ final class RollingOutput implements RolloutCoordinator.Observer {
               .put("usedNodes", verified.used())
               .put("checkedNodes", verified.checked())
               .put("warnings", JsonArray.ofTexts(verified.gaps())));
-    } else if (verified.used() == 0) {
-      invocation.print(
-          "published %s: stored on %d of %d nodes, but unverified"
-              .formatted(update, staged, rollout.size()));
     } else {
       invocation.print(
           "the value was used on %d of %d nodes, and health checks confirmed it on %d%s"
@@ -207,7 +203,11 @@ final class RollingOutput implements RolloutCoordinator.Observer {
               : "the health gate saw %d requests through HAProxy, of which %d failed"
                   .formatted(requests.total(), requests.failed()));
       invocation.print(
-          "published %s: healthy on %d of %d nodes".formatted(update, staged, rollout.size()));
+          verified.used() == 0
+              ? "published %s: stored on %d of %d nodes, but unverified"
+                  .formatted(update, staged, rollout.size())
+              : "published %s: healthy on %d of %d nodes"
+                  .formatted(update, staged, rollout.size()));
     }
     verified.gaps().forEach(invocation::warn);
     if (staged < rollout.size()) {

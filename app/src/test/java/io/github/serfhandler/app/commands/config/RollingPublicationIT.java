@@ -171,7 +171,7 @@ class RollingPublicationIT {
     PackagedProgram program = publish("{\"port\": 1}");
     assertThat(program.status()).isZero();
     assertThat(program.out())
-        .endsWith("published shop/db version 13: stored on 3 of 3 nodes, but unverified\n");
+        .endsWith("published shop/db version 13: stored on 3 of 4 nodes, but unverified\n");
     assertThat(program.err()).contains("warning: the value is unverified");
     assertThat(program.out() + program.err()).doesNotContain("healthy");
   }
