@@ -150,6 +150,9 @@ final class Arguments {
     String before = flag.type().isList() ? texts.get(name) : null;
     String all = before == null ? text : before + "\n" + text;
     String replaced = texts.put(name, all);
+    if (replaced != null && !flag.type().isReplaceable()) {
+      throw new UsageException(name + " is given twice; combine both values in one option");
+    }
     if (flag.equals(SettingsTable.CONFIG) && replaced != null && !replaced.equals(all)) {
       replacedFile = replaced;
     }

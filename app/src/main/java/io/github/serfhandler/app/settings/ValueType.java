@@ -53,6 +53,11 @@ public abstract class ValueType<T> {
     return false;
   }
 
+  /** Returns whether a later flag may replace an earlier one of the same name. */
+  public boolean isReplaceable() {
+    return true;
+  }
+
   /** Whether a value may be any text, even one that starts with {@code --}. */
   public boolean isFreeText() {
     return false;

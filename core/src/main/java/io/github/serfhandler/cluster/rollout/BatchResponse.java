@@ -50,10 +50,16 @@ public record BatchResponse(
    *
    * @param isUsed whether a file, rule, handler, program or watcher has used the value
    * @param isChecked whether a health check has passed since the change
+   * @param isOnlyRead whether only a handler or a client of the HTTP API has received the value
    */
-  public record Evidence(boolean isUsed, boolean isChecked) {
+  public record Evidence(boolean isUsed, boolean isChecked, boolean isOnlyRead) {
+    public Evidence(boolean isUsed, boolean isChecked) {
+      this(isUsed, isChecked, false);
+    }
+
     private Evidence and(Evidence other) {
-      return new Evidence(isUsed && other.isUsed, isChecked && other.isChecked);
+      return new Evidence(
+          isUsed && other.isUsed, isChecked && other.isChecked, isOnlyRead || other.isOnlyRead);
     }
   }
 
@@ -226,7 +232,8 @@ public record BatchResponse(
             .put("why", reason)
             .put("bad", isFaulty)
             .put("new", isNew);
-    evidence.ifPresent(it -> json.put("used", it.isUsed).put("checked", it.isChecked));
+    evidence.ifPresent(
+        it -> json.put("used", it.isUsed).put("checked", it.isChecked).put("read", it.isOnlyRead));
     return json.build().compact().getBytes(StandardCharsets.UTF_8);
   }
 
@@ -259,7 +266,10 @@ public record BatchResponse(
                   .member("used")
                   .map(
                       used ->
-                          new Evidence(used.asBoolean(), answer.required("checked").asBoolean())));
+                          new Evidence(
+                              used.asBoolean(),
+                              answer.required("checked").asBoolean(),
+                              answer.required("read").asBoolean())));
         }
       }
       throw new RejectedException("invalid response to a rolling update message");

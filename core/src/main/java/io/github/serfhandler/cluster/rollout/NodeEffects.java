@@ -181,7 +181,8 @@ public final class NodeEffects {
      * @param isDelivered whether a handler or a client of the HTTP API has received the value
      */
     BatchResponse.Evidence evidence(boolean isDelivered) {
-      return new BatchResponse.Evidence(isUsed || isDelivered, gate.isChecked());
+      return new BatchResponse.Evidence(
+          isUsed || isDelivered, gate.isChecked(), isDelivered && !isUsed);
     }
 
     /** Returns what files, commands and programs still have to do; empty if they have finished. */

@@ -212,6 +212,9 @@ public final class Rollout {
   /** The nodes that have reported being healthy with the old version again. */
   private final List<String> returned = new ArrayList<>();
 
+  /** The nodes that the rollback has stopped waiting for. */
+  private final List<Peer> abandoned = new ArrayList<>();
+
   private int takeovers;
 
   /** See {@link #hold}. */
@@ -432,6 +435,15 @@ public final class Rollout {
   /** Returns the nodes that have rolled back and are healthy with the old version. */
   public List<String> returned() {
     return Collections.unmodifiableList(returned);
+  }
+
+  /** Returns the nodes that have not reported being healthy with the old version in time. */
+  public List<String> unrecovered() {
+    return abandoned.stream()
+        .filter(peer -> !isBack(peer.answer))
+        .map(peer -> peer.name)
+        .distinct()
+        .toList();
   }
 
   /** Returns whether a rollback has completed for a version that some nodes may have staged. */
@@ -937,7 +949,7 @@ public final class Rollout {
         }
       }
     }
-    current.forEach(peer -> peer.isOffered = false);
+    current.forEach(this::giveUp);
     List<NodePosition> stagedNodes = new ArrayList<>(peers.positions(peer -> peer.isOffered));
     boolean hasBegun = !window.equals(Window.TAKEOVER);
     if (hasBegun || !stagedNodes.isEmpty()) { // Silent nodes may have staged the version too.
@@ -971,7 +983,7 @@ public final class Rollout {
       return others;
     }
     // These nodes are broken, so stop waiting for them.
-    others.forEach(peer -> peer.isOffered = false);
+    others.forEach(this::giveUp);
     String keep =
         stagedNodes.size() == chosen.size()
             ? Window.FIRST
@@ -980,6 +992,13 @@ public final class Rollout {
     current = peers.at(chosen);
     startedAt = now;
     return List.of();
+  }
+
+  private void giveUp(Peer peer) {
+    if (peer.isOffered) {
+      abandoned.add(peer);
+    }
+    peer.isOffered = false;
   }
 
   /** Returns whether a node that was offered the version was unhealthy in its last response. */

@@ -356,7 +356,7 @@ public final class RolloutCoordinator {
 
   /** Returns what the batches have verified. */
   public Verification verification() {
-    return Verification.of(rollout, requestGate, commandGate.isPresent());
+    return Verification.of(rollout, requestGate, options);
   }
 
   /** Terminates the verification command if it is running. Any thread may call this. */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
+import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
@@ -12,15 +13,21 @@ import java.util.List;
  * @param checked the number of those nodes on which a health check has passed since the change
  * @param requests the requests through HAProxy to the nodes during their batches
  * @param hasCommand whether the operator's command has confirmed each batch
+ * @param hasExceptions whether the operator has accepted effects
  * @param gaps one sentence for each thing that the operator should not assume to be verified
  */
 public record Verification(
-    int used, int checked, FailureRate requests, boolean hasCommand, List<String> gaps) {
+    int used,
+    int checked,
+    FailureRate requests,
+    boolean hasCommand,
+    boolean hasExceptions,
+    List<String> gaps) {
   public Verification {
     gaps = List.copyOf(gaps);
   }
 
-  static Verification of(Rollout rollout, RequestGate gate, boolean hasCommand) {
+  static Verification of(Rollout rollout, RequestGate gate, RolloutCoordinator.Options options) {
     int used = rollout.nodesWith(BatchResponse.Evidence::isUsed).size();
     List<String> gaps = new ArrayList<>(gate.gaps());
     if (used == 0) {
@@ -33,13 +40,21 @@ public record Verification(
           "the health of %s after the last batch is unverified, because serf-handler did not respond there"
               .formatted(Names.of(rollout.unconfirmedNodes())));
     }
+    for (String entry : options.accepted().entries()) {
+      String service = AcceptedEffects.service(entry);
+      long instances = rollout.services(rollout.stagedNodes()).filter(service::equals).count();
+      gaps.add(
+          "the gate ignored the accepted effect %s; instances of %s in rotation on the updated nodes: %d"
+              .formatted(entry, service, instances));
+    }
     return new Verification(
         used,
         rollout.nodesWith(one -> one.isUsed() && one.isChecked()).size(),
         rollout.batches().stream()
             .map(batch -> gate.seen(batch.number()))
             .reduce(FailureRate.NONE, FailureRate::plus),
-        hasCommand,
+        !options.verify().isEmpty(),
+        !options.accepted().entries().isEmpty(),
         gaps);
   }
 }

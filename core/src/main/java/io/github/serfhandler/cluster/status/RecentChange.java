@@ -40,7 +40,10 @@ record RecentChange(Key key, long version, long time, long previous, Type type, 
       case PUBLISHED ->
           previous == NONE
               ? "correct or delete the key, because there is no earlier version to roll back to"
-              : "to roll it back, " + command + " --to=" + previous;
+              : "to roll it back at once (or in batches, with --rolling), "
+                  + command
+                  + " --to="
+                  + previous;
     };
   }
 

@@ -61,7 +61,8 @@ class NodeRolloutsTest {
   /** A window for a batch that comes before this node's. */
   private static final Window OTHERS = new Window(Window.FIRST, "00", "00");
 
-  private static final String REMEDY = "; if that is intended, add --accept=shop/web:stopped";
+  private static final String REMEDY =
+      "; if it may stop on all nodes, add --accept=shop/web:stopped";
 
   @TempDir Path folder;
 
@@ -896,7 +897,7 @@ class NodeRolloutsTest {
     replica.store().readers().delivered(KEY, update(1).version());
     assertThat(send(2, ALL).evidence()).hasValue(new Evidence(runsCommand, true));
     replica.store().readers().delivered(KEY, at(2));
-    assertThat(send(2, ALL).evidence()).hasValue(new Evidence(true, true));
+    assertThat(send(2, ALL).evidence()).hasValue(new Evidence(true, true, !runsCommand));
   }
 
   @Test

@@ -339,4 +339,16 @@ class RequestGateTest {
         .containsExactlyInAnyOrderElementsOf(
             cluster.tried.stream().map(node -> node.name).toList());
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void namesANodeThatDoesNotRecoverFromTheRollback(boolean staysBroken) throws Exception {
+    start(3, 30);
+    balancer.errors =
+        instance -> {
+          cluster.tried.forEach(node -> node.isBrokenByOld = staysBroken);
+          return isUpdated(instance) ? 1 : 0;
+        };
+    assertThat(update().rollout().unrecovered()).hasSize(staysBroken ? 1 : 0);
+  }
 }

@@ -125,7 +125,7 @@ class SuspectChangesTest {
     pass(899);
     assertThat(failCheck())
         .isEqualTo(
-            "shop/web failed after a configuration change: shop/db was changed to version 2 at most 15 minutes earlier; to roll it back, run on a node of shop: serf-handler config rollback shop db --to=1");
+            "shop/web failed after a configuration change: shop/db was changed to version 2 at most 15 minutes earlier; to roll it back at once (or in batches, with --rolling), run on a node of shop: serf-handler config rollback shop db --to=1");
     pass(7200);
     publish(3, "no better");
     assertThat(report()).endsWith("--to=1");

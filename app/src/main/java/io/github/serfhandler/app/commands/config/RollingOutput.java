@@ -143,11 +143,15 @@ final class RollingOutput implements RolloutCoordinator.Observer {
           nodes,
           "%s after %d s%s%s"
               .formatted(
-                  isUsed ? "healthy" : "stored, with no known reader,",
+                  isUsed ? passed(lead.verification()) : "stored, with no known reader,",
                   seconds,
                   requests.isEmpty() ? "" : ", " + requests + " failed",
                   doubt));
     }
+  }
+
+  private static String passed(Verification verified) {
+    return verified.hasExceptions() ? "passed, with accepted effects," : "healthy";
   }
 
   private void printFailed(Update update, FailedBatch batch) {
@@ -197,6 +201,11 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                   staged,
                   verified.checked(),
                   verified.hasCommand() ? "; the verification command confirmed each batch" : ""));
+      if (verified.used() > 0
+          && verified.used() == rollout.nodesWith(Evidence::isOnlyRead).size()) {
+        invocation.print(
+            "only watchers and handlers received the value, which does not show that an application can start with it");
+      }
       invocation.print(
           requests.isEmpty()
               ? "the health gate saw no requests through HAProxy"
@@ -206,8 +215,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
           verified.used() == 0
               ? "published %s: stored on %d of %d nodes, but unverified"
                   .formatted(update, staged, rollout.size())
-              : "published %s: healthy on %d of %d nodes"
-                  .formatted(update, staged, rollout.size()));
+              : "published %s: %s on %d of %d nodes"
+                  .formatted(update, passed(verified), staged, rollout.size()));
     }
     verified.gaps().forEach(invocation::warn);
     if (staged < rollout.size()) {
@@ -222,6 +231,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
    * fails.
    */
   FailedException notPublished(Update update, Rollout rollout) {
+    warnIfNotRecovered(rollout);
     String reason = rollout.failure().orElse("");
     if (invocation.value(Rows.FORMAT)) {
       print(result(update, "returned").put("reason", reason));
@@ -237,6 +247,14 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                         .map(RollingOutput::failureLocation)
                         .orElse(reason)
                     : reason));
+  }
+
+  void warnIfNotRecovered(Rollout rollout) {
+    if (!rollout.unrecovered().isEmpty()) {
+      invocation.warn(
+          "%s did not confirm a recovery from the rollback in time; see: serf-handler status"
+              .formatted(Names.of(rollout.unrecovered())));
+    }
   }
 
   private static String failureLocation(FailedBatch batch) {

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.ValueType;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
@@ -53,7 +54,7 @@ final class RollingPublication {
   static final Setting<String> VERIFY =
       Setting.option(
           "--verify",
-          ValueTypes.freeText("COMMAND"),
+          new ShellCommand(),
           null,
           "with --rolling, a shell command that must succeed after each batch");
 
@@ -66,6 +67,26 @@ final class RollingPublication {
 
   /** The options that require {@link #ROLLING}. */
   static final List<Setting<?>> OPTIONS = List.of(SOAK, VERIFY, ACCEPT);
+
+  /** A verification command. An empty or replaced one would let every batch pass unnoticed. */
+  private static final class ShellCommand extends ValueType<String> {
+    ShellCommand() {
+      super("COMMAND");
+    }
+
+    @Override
+    public String parse(String text) {
+      if (text.isBlank()) {
+        throw new IllegalArgumentException("is empty, and would verify nothing; specify a command");
+      }
+      return text;
+    }
+
+    @Override
+    public boolean isReplaceable() {
+      return false;
+    }
+  }
 
   private final RolloutCoordinator.Host host;
   private final ProductNodes cluster;
@@ -112,10 +133,6 @@ final class RollingPublication {
         throw new UsageException(
             "%s requires --rolling; add --rolling, or omit %s".formatted(option, option));
       }
-    }
-    if (invocation.given(VERIFY).filter(String::isBlank).isPresent()) {
-      throw new UsageException(
-          "--verify has an empty command, which would verify nothing; specify a command");
     }
     AcceptedEffects unused = accepted(invocation);
   }
@@ -201,7 +218,9 @@ final class RollingPublication {
         }
         return isLast;
       }
-      publication.lead(publication.rollbackCoordinator(key, number), invocation.stopSignal());
+      RolloutCoordinator coordinator = publication.rollbackCoordinator(key, number);
+      publication.lead(coordinator, invocation.stopSignal());
+      publication.output.warnIfNotRecovered(coordinator.rollout());
       invocation.print(
           "%s version %d was rolled back and its rolling update aborted: all nodes have the published version again"
               .formatted(key, number));

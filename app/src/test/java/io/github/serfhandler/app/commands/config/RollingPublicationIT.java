@@ -176,6 +176,21 @@ class RollingPublicationIT {
     assertThat(program.out() + program.err()).doesNotContain("healthy");
   }
 
+  @Test
+  void saysThatOnlyWatchersHaveReceivedTheValue() throws IOException {
+    answerAll(
+        new BatchResponse(
+            State.LENT,
+            true,
+            1,
+            60,
+            "",
+            false,
+            false,
+            Optional.of(new BatchResponse.Evidence(true, true, true))));
+    assertThat(publish("{}").out()).contains("only watchers and handlers", "healthy on 3");
+  }
+
   private void answerAll(BatchResponse response) {
     List.of("node1", "node2", "node10").forEach(node -> answer(node, response));
   }
@@ -218,9 +233,10 @@ class RollingPublicationIT {
   @Test
   void checksTheOptionsAndSendsTheServicesThatMayStop() throws IOException {
     assertThat(publish("{}", "--accept=shop/web").err()).contains("is not PRODUCT/SERVICE:EFFECT");
+    assertThat(publish("{}", "--verify=false", "--verify=true").err()).contains("is given twice");
     assertThat(publish("{}", "--verify= ").status()).isEqualTo(2);
     assertThat(publish("{}", "--accept=shop/admin:stopped,shop/web:4xx").err())
-        .contains("no node has that service");
+        .contains("no node has that service", "shop/admin in rotation on the updated nodes: 0");
     assertThat(last("config_turn")).contains("\"o\":[\"shop/admin\"]");
   }
 
