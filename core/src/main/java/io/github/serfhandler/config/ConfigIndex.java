@@ -308,6 +308,24 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
+  /** Makes the next refresh scan the directories, even if this component {@link #follow}s. */
+  public void invalidate() {
+    synchronized (data) {
+      data.products.values().forEach(product -> product.reader = null);
+    }
+  }
+
+  /** Reads one key again. The next refresh reports its change, or the failure to read it. */
+  public void reread(Key key) throws InterruptedException {
+    synchronized (data) {
+      try {
+        refresh(key).ifPresent(this::add);
+      } catch (RejectedException | StoreException e) {
+        invalidate();
+      }
+    }
+  }
+
   /** Refreshes one key, for example after an update. */
   public Optional<Change> refresh(Key key) throws InterruptedException {
     synchronized (data) {

@@ -67,6 +67,21 @@ final class ConfigLock {
     }
   }
 
+  /** Returns a value that {@link #markChange} raises, in whichever process. */
+  long lastChange() {
+    return file.toFile().lastModified();
+  }
+
+  /**
+   * Raises the file's time without opening it, which would release the lock. The caller holds the
+   * lock.
+   */
+  void markChange() {
+    // If this fails, other processes find the change with their next scan.
+    boolean unused =
+        file.toFile().setLastModified(Math.max(lastChange() + 1, System.currentTimeMillis()));
+  }
+
   private StoreException timeout(String who) {
     String reason =
         who + " has held the lock for more than " + timeout.toMillis() + " ms; it is safe to retry";

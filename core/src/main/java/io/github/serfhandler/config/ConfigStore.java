@@ -221,6 +221,7 @@ public final class ConfigStore {
   private final ValueReaders readers = new ValueReaders();
   private final Clock clock;
   private volatile int history;
+  private volatile @Nullable Consumer<Key> onStored;
 
   private final KeyLimit limit;
   private final Consumer<String> notices;
@@ -683,6 +684,29 @@ public final class ConfigStore {
   /** Returns the readers that pass values to applications from within this process. */
   public ValueReaders readers() {
     return readers;
+  }
+
+  /**
+   * Sets a listener that learns of each stored version before the writer does. It must not block.
+   * The writes of a store without a listener change {@link #externalChange} instead.
+   */
+  public void onStored(@Nullable Consumer<Key> listener) {
+    onStored = listener;
+  }
+
+  /** Returns a value that changes when another process, such as a command, stores a version. */
+  public long externalChange() {
+    return lock.lastChange();
+  }
+
+  /** Announces that a key's history file may have been replaced. Needs the lock. */
+  void announce(Key key) {
+    Consumer<Key> listener = onStored;
+    if (listener == null) {
+      lock.markChange();
+    } else {
+      listener.accept(key);
+    }
   }
 
   /** Returns the limit on the number of keys on this node. */

@@ -237,6 +237,11 @@ final class UpdateTransaction {
     try {
       for (int step = 0; step < 2; step++) {
         writeAll();
+        if (step == 0) {
+          for (Key key : pendingKeys) {
+            store.announce(key);
+          }
+        }
         // An interrupt would close the directory that is being synced, so it is deferred until the
         // end.
         interrupted |= Thread.interrupted();

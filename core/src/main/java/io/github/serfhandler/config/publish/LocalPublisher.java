@@ -7,8 +7,11 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -24,6 +27,9 @@ public final class LocalPublisher {
   private final Replica replica;
   private final Broadcaster broadcaster;
   private final UnaryOperator<Update> signer;
+
+  /** Keys whose last write failed, so that their files may show a version that is not durable. */
+  private final Set<Key> uncertain = new HashSet<>();
 
   /**
    * Creates a publisher.
@@ -52,22 +58,22 @@ public final class LocalPublisher {
   public synchronized boolean publish(
       Key key, Optional<JsonObject> content, Predicate<Optional<Version>> condition, String origin)
       throws InterruptedException {
-    if (!replica.keeps(key.product())) {
-      throw new RejectedException(
-          "this node does not store the configuration of %s, so it does not know the newest version; send the request to a node of %1$s, or run: serf-handler config publish"
-              .formatted(key.product()));
-    }
+    requireStored(key.product());
     Optional<Entry> known = replica.store().entry(key);
     Optional<Version> newest = known.map(Entry::version);
     if (!condition.test(newest)) {
       return false;
     }
-    if (content.isEmpty() && newest.map(Version::deleted).orElse(true)) {
+    boolean isDurable = !uncertain.contains(key);
+    if (isDurable && content.isEmpty() && newest.map(Version::deleted).orElse(true)) {
       return true; // There is nothing to delete.
     }
     long next = newest.map(version -> version.number() + 1).orElse(1L);
     Update update = Update.of(key, next, content);
-    if (known.isPresent() && known.get().hasContentOf(update) && replica.isAccepted(key)) {
+    if (isDurable
+        && known.isPresent()
+        && known.get().hasContentOf(update)
+        && replica.isAccepted(key)) {
       return true; // Nothing to change.
     }
     if (replica.requiresRollout(key)) {
@@ -81,8 +87,26 @@ public final class LocalPublisher {
     }
     Update signed = signer.apply(update);
     broadcaster.requireSendable(signed);
-    UpdateResult result = replica.apply(signed, origin);
+    UpdateResult result;
+    try {
+      result = replica.apply(signed, origin);
+    } catch (StoreException e) {
+      if (replica.store().hasRecord(key)) {
+        uncertain.add(key);
+      }
+      throw e;
+    }
+    uncertain.remove(key);
     broadcaster.send(key);
     return result.stored().equals(signed.version());
+  }
+
+  /** Throws a {@link RejectedException} unless this node stores a product. */
+  public void requireStored(String product) {
+    if (!replica.keeps(product)) {
+      throw new RejectedException(
+          "this node does not store the configuration of %s, so it does not know the newest version; send the request to a node of %1$s, or run: serf-handler config publish"
+              .formatted(product));
+    }
   }
 }

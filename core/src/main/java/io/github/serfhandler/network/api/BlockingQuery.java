@@ -23,6 +23,12 @@ public record BlockingQuery(long index, Duration max, ServerRequest request) {
   private static final Pattern INDEX = Pattern.compile("[0-9]{0,18}");
 
   /**
+   * The maximum wait of a query whose index was issued by another process. It is not zero, because
+   * a client that alternates between two nodes would then poll in a busy loop.
+   */
+  private static final Duration FOREIGN_WAIT = Duration.ofMillis(500);
+
+  /**
    * Reads the parameters {@code index} and {@code wait}.
    *
    * @throws HttpException if one is invalid
@@ -60,5 +66,12 @@ public record BlockingQuery(long index, Duration max, ServerRequest request) {
   /** Registers the request as waiting; see {@link LongPolls#start}. */
   CompletableFuture<Boolean> start(Duration longest) {
     return request.waiting().start(request.sender(), longest);
+  }
+
+  /**
+   * Registers the request as waiting, but only briefly if its index exceeds the last one issued.
+   */
+  public CompletableFuture<Boolean> startAfter(long lastIndex) {
+    return start(index > lastIndex && max.compareTo(FOREIGN_WAIT) > 0 ? FOREIGN_WAIT : max);
   }
 }

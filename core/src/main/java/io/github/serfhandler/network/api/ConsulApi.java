@@ -7,6 +7,7 @@ import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.network.api.kv.KeyValues;
+import io.github.serfhandler.network.api.kv.KeyView;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.http.HttpException;
@@ -37,6 +38,7 @@ public final class ConsulApi implements AutoCloseable {
   private final boolean joined;
   private final ExecutorService executor;
   private final IndexedData<CatalogData> catalog;
+  private final KeyView keyView;
   private final KeyValues keyValues;
   private final ReasonQueries reasons;
   private volatile boolean ready;
@@ -72,7 +74,8 @@ public final class ConsulApi implements AutoCloseable {
             new CatalogData(Snapshot.of(View.EMPTY), DownReasons.NONE, false),
             System.currentTimeMillis(),
             executor);
-    this.keyValues = new KeyValues(configuration, showsKeys, executor, log);
+    this.keyView = new KeyView(configuration, showsKeys, log);
+    this.keyValues = new KeyValues(keyView);
     this.reasons = reasons;
     reasons.onChange(this::invalidate);
   }
@@ -80,8 +83,8 @@ public final class ConsulApi implements AutoCloseable {
   /** Starts serving a new snapshot. Does not block. */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public void updateSnapshot(Snapshot snapshot) {
-    keyValues.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
-    keyValues.products(
+    keyView.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
+    keyView.products(
         snapshot.view().products().keySet(),
         snapshot.node(snapshot.self()).map(Node::products).orElse(List.of()),
         snapshot.subscription().products());
@@ -125,7 +128,7 @@ public final class ConsulApi implements AutoCloseable {
    * block.
    */
   public void configurationChanged() {
-    keyValues.changed();
+    keyView.changed();
   }
 
   /**
@@ -133,7 +136,7 @@ public final class ConsulApi implements AutoCloseable {
    * five seconds on the thread that reads the files.
    */
   public void onConfiguration(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener) {
-    keyValues.listener(listener);
+    keyView.listener(listener);
   }
 
   /**
@@ -142,7 +145,7 @@ public final class ConsulApi implements AutoCloseable {
    * send such requests.
    */
   public boolean isReadable(String product, Sender sender) {
-    return keyValues.isReadable(product, sender);
+    return keyView.isReadable(product, sender);
   }
 
   /**

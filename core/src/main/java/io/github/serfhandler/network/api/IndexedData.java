@@ -1,7 +1,6 @@
 package io.github.serfhandler.network.api;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,12 +26,6 @@ import java.util.concurrent.Executor;
 public final class IndexedData<T> {
   /** The data together with the index of the requested part. */
   public record IndexedPart<T>(T data, long index) {}
-
-  /**
-   * The maximum wait of a query whose index was issued by another process. It is not zero, because
-   * a client that alternates between two nodes would then poll in a busy loop.
-   */
-  private static final Duration FOREIGN_WAIT = Duration.ofMillis(500);
 
   private final Executor executor;
 
@@ -105,11 +98,6 @@ public final class IndexedData<T> {
     return new IndexedPart<>(data, indexes.getOrDefault(part, missing));
   }
 
-  /** Returns the highest index that the next {@link #update} can issue. */
-  public synchronized long next() {
-    return last + 1;
-  }
-
   /** Returns a client's index, or 0 if it is higher than any index issued here. */
   public synchronized long known(long index) {
     return index > last ? 0 : index;
@@ -126,8 +114,7 @@ public final class IndexedData<T> {
       if (query.index() == 0 || now.index() > query.index()) {
         return CompletableFuture.completedFuture(now);
       }
-      boolean isForeign = known(query.index()) == 0 && query.max().compareTo(FOREIGN_WAIT) > 0;
-      woken = query.start(isForeign ? FOREIGN_WAIT : query.max());
+      woken = query.startAfter(last);
       waiting.put(woken, part);
     }
     return woken.thenApplyAsync(unused -> end(woken, part), executor);

@@ -18,11 +18,11 @@ import io.github.serfhandler.util.http.ServerRequest;
 import io.github.serfhandler.util.http.ServerResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,18 +30,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Publishes and deletes configuration in response to Consul key-value write requests. Thread-safe.
  *
- * <p>The rules for a key may run programs, so a separate thread does the work. The response is sent
- * only when {@link KeyValues} serves the change, because clients read the key back immediately.
+ * <p>The rules for a key may run programs, so a separate thread does the work. It handles one
+ * request at a time, each on a view that has all earlier writes.
  */
 final class KeyWriter implements AutoCloseable {
   private static final int MAX_WRITES = 100;
   private static final String ORIGIN = "api";
 
-  private final KeyValues keys;
+  private final KeyView keys;
   private final ExecutorService executor = WorkerThread.executor("api-keys", MAX_WRITES);
   private volatile Supplier<@Nullable LocalPublisher> publisher = () -> null;
 
-  KeyWriter(KeyValues keys) {
+  KeyWriter(KeyView keys) {
     this.keys = keys;
   }
 
@@ -56,16 +56,23 @@ final class KeyWriter implements AutoCloseable {
   CompletionStage<ServerResponse> put(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
-    long flags = flags(request);
-    KvMapping mapping = mapping(new PlainPair(name, request.body(), flags));
-    Predicate<Optional<Version>> condition = condition(request, name);
-    JsonObject value = mapping.content();
+    PlainPair pair = new PlainPair(name, request.body(), flags(request));
+    OptionalLong cas = cas(request);
     return write(
-        List.of(mapping.key()),
-        Optional.of(value.without(Update.VERSION_MEMBER)),
-        newest -> {
-          requireCurrentBase(value, newest);
-          return condition.test(newest);
+        name,
+        /* isPrefix= */ false,
+        used -> {
+          KvMapping mapping = mapping(pair);
+          Predicate<Optional<Version>> condition = condition(cas, name);
+          JsonObject value = mapping.content();
+          return publish(
+              used,
+              mapping.key(),
+              Optional.of(value.without(Update.VERSION_MEMBER)),
+              newest -> {
+                requireCurrentBase(value, newest);
+                return condition.test(newest);
+              });
         });
   }
 
@@ -98,23 +105,55 @@ final class KeyWriter implements AutoCloseable {
   CompletionStage<ServerResponse> delete(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
-    if (!request.query().containsKey("recurse")) {
-      Key key = keys.find(name).or(() -> keys.configuration(name)).orElseGet(() -> plainKey(name));
-      return write(List.of(key), Optional.empty(), condition(request, name));
+    OptionalLong cas = cas(request);
+    boolean isTree = request.query().containsKey("recurse");
+    if (isTree && cas.isPresent()) {
+      throw new HttpException(
+          400, "Conflicting flags: recurse and cas; delete each key with its own cas, or omit cas");
     }
-    List<Key> all = keys.keysWithPrefix(name);
+    return write(
+        name, isTree, used -> isTree ? deleteTree(used, name) : deleteKey(used, name, cas));
+  }
+
+  private boolean deleteKey(LocalPublisher used, String name, OptionalLong cas)
+      throws InterruptedException {
+    Key key = keys.find(name).or(() -> keys.configuration(name)).orElseGet(() -> plainKey(name));
+    // As in Consul, a key that is already gone meets any condition.
+    return publish(used, key, Optional.empty(), condition(cas, name).or(KeyWriter::isAbsent));
+  }
+
+  private boolean deleteTree(LocalPublisher used, String name) throws InterruptedException {
+    List<Key> all =
+        keys
+            .table()
+            .items(new KeySelection(name, /* isPrefix= */ true, /* seesAll= */ true))
+            .stream()
+            .map(item -> item.pair().key())
+            .distinct()
+            .toList();
     if (name.indexOf('/') < 0 || name.equals("config/")) {
       if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
         throw new HttpException(
             400, "missing product; specify the product whose keys to delete, such as shop/");
       }
     }
-    return write(all, Optional.empty(), newest -> true);
+    if (all.isEmpty()) { // Other nodes may have keys with this prefix.
+      keys.configuration(name.endsWith("/") ? name + "any" : name)
+          .filter(key -> keys.isProduct(key.product()))
+          .ifPresent(key -> used.requireStored(key.product()));
+    }
+    boolean isDone = true;
+    for (Key key : all) {
+      isDone &= publish(used, key, Optional.empty(), newest -> true);
+    }
+    return isDone;
   }
 
   private void requireSupported(ServerRequest request) {
     request.sender().requireToken();
-    keys.requireEnabled();
+    if (!keys.isEnabled()) {
+      throw new HttpException(403, "the key-value API is disabled; set api.kv: on");
+    }
     for (String lock : List.of("acquire", "release")) {
       if (request.query().containsKey(lock)) {
         throw new HttpException(
@@ -144,22 +183,44 @@ final class KeyWriter implements AutoCloseable {
     return keys.plainKey(name);
   }
 
-  /** Returns the condition on the key's newest version that the {@code cas} parameter specifies. */
-  private Predicate<Optional<Version>> condition(ServerRequest request, String name) {
+  private static OptionalLong cas(ServerRequest request) {
     Optional<String> index = request.parameter("cas");
     if (index.isEmpty()) {
-      return newest -> true;
+      return OptionalLong.empty();
     }
     if (!index.get().matches("[0-9]{1,18}")) {
       throw new HttpException(
           400, "Invalid cas; send the ModifyIndex of the key, or 0 for a new one");
     }
-    return keys.unchangedSince(name, Long.parseLong(index.get()));
+    return OptionalLong.of(Long.parseLong(index.get()));
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // The inner future is returned through thenCompose.
-  private CompletionStage<ServerResponse> write(
-      List<Key> all, Optional<JsonObject> value, Predicate<Optional<Version>> condition) {
+  /** Returns the condition that a key's newest version has the given index, or is absent for 0. */
+  private Predicate<Optional<Version>> condition(OptionalLong cas, String name) {
+    if (cas.isEmpty()) {
+      return newest -> true;
+    }
+    Optional<KeyTable.Item> item = keys.table().find(name);
+    if (cas.getAsLong() == 0) {
+      return KeyWriter::isAbsent;
+    }
+    return newest ->
+        item.isPresent()
+            && item.get().modified() == KeyIndexes.fromClient(cas.getAsLong())
+            && newest.equals(item.get().pair().version());
+  }
+
+  private static boolean isAbsent(Optional<Version> newest) {
+    return newest.map(Version::deleted).orElse(true);
+  }
+
+  /** The work of a request, whose result is the response. */
+  private interface Write {
+    boolean run(LocalPublisher publisher) throws InterruptedException;
+  }
+
+  private CompletionStage<ServerResponse> write(String name, boolean isPrefix, Write write) {
+    KeySelection selection = new KeySelection(name, isPrefix, /* seesAll= */ true);
     LocalPublisher used = publisher.get();
     if (used == null) {
       throw new HttpException(
@@ -167,31 +228,20 @@ final class KeyWriter implements AutoCloseable {
           "this node cannot publish now: serf-handler is starting, or config.sync or events is off");
     }
     try {
-      return CompletableFuture.supplyAsync(() -> publish(used, all, value, condition), executor)
-          .thenCompose(Function.identity());
+      return CompletableFuture.supplyAsync(() -> run(write, used, selection), executor);
     } catch (RejectedExecutionException e) {
       throw new HttpException(503, "too many keys are being written; try again");
     }
   }
 
-  /**
-   * Publishes or deletes the keys, and returns a response that completes when the change is visible
-   * to reads.
-   */
-  private CompletableFuture<ServerResponse> publish(
-      LocalPublisher publisher,
-      List<Key> all,
-      Optional<JsonObject> value,
-      Predicate<Optional<Version>> condition) {
+  private ServerResponse run(Write write, LocalPublisher used, KeySelection selection) {
+    if (!keys.current(selection).join()) {
+      throw KeyView.behind(selection);
+    }
     try {
-      boolean isDone = true;
-      CompletableFuture<Void> shown = CompletableFuture.completedFuture(null);
-      for (Key key : all) {
-        isDone &= publish(publisher, key, value, condition);
-        shown = CompletableFuture.allOf(shown, keys.shown(key));
-      }
-      byte[] answer = String.valueOf(isDone).getBytes(UTF_8);
-      return shown.thenApply(unused -> ServerResponse.of("application/json", answer));
+      return ServerResponse.of("application/json", String.valueOf(write.run(used)).getBytes(UTF_8));
+    } catch (RejectedException e) {
+      throw new HttpException(400, e.reason());
     } catch (TooLongException e) {
       throw new HttpException(413, String.valueOf(e.getMessage()));
     } catch (StoreException e) {

@@ -2,6 +2,7 @@ package io.github.serfhandler.network.api.kv;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
@@ -29,11 +30,17 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +57,8 @@ class KeyWriterTest {
   private final HttpClient client = HttpClient.newHttpClient();
   private final RecordingLog log = new RecordingLog();
   private KeyValues keys;
+  private KeyView view;
+  private ConfigStore store;
   private HttpServer server;
 
   @BeforeEach
@@ -59,7 +68,7 @@ class KeyWriterTest {
 
   private void start(boolean showsKeys) throws Exception {
     FileStore files = new FileStore(Clock.systemUTC(), log::add);
-    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 3, log::add);
+    store = new ConfigStore(folder, files, Clock.systemUTC(), 3, log::add);
     Replica replica =
         new Replica(
             store,
@@ -69,15 +78,16 @@ class KeyWriterTest {
                     ? Optional.of("port is not allowed")
                     : Optional.empty());
     replica.keep("shop");
-    keys = new KeyValues(new ConfigIndex(store, Clock.systemUTC()), showsKeys, Runnable::run, log);
-    keys.products(Set.of("shop"), List.of("shop"), Set.of());
-    keys.cluster(Set.of("shop", "blog"), "shop");
+    view = new KeyView(new ConfigIndex(store, Clock.systemUTC()), showsKeys, log);
+    keys = new KeyValues(view);
+    view.products(Set.of("shop"), List.of("shop"), Set.of());
+    view.cluster(Set.of("shop", "blog"), "shop");
     keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server = new HttpServer(new HttpServer.Options(anyPort, Optional.of(TOKEN), 100), log);
     keys.addTo(server);
     CountDownLatch isRead = new CountDownLatch(1);
-    keys.listener((index, refreshed) -> isRead.countDown());
+    view.listener((index, refreshed) -> isRead.countDown());
     server.start();
     assertThat(isRead.await(60, SECONDS))
         .isTrue(); // Until the keys have been read, requests for a key get status 500.
@@ -186,6 +196,8 @@ class KeyWriterTest {
     assertThat(second).isGreaterThan(first);
     stop();
     start();
+    assertThat(headerIndex("shop/db?wait=10ms&index=" + second)).isEqualTo(second);
+    assertThat(put("shop/db", "{'a': 4}")).isEqualTo("true");
     assertThat(headerIndex("shop/db?index=" + second)).isGreaterThan(second);
     assertThat(modifyIndex("shop/db?index=" + second)).isLessThan(Integer.MAX_VALUE);
   }
@@ -318,7 +330,7 @@ class KeyWriterTest {
   @Test
   void aPairStaysVisibleWhenAProductGetsTheNameOfItsFolder() throws Exception {
     assertThat(put("config/mail/data", "a: 1")).isEqualTo("true");
-    keys.cluster(Set.of("shop", "mail", "config"), "shop");
+    view.cluster(Set.of("shop", "mail", "config"), "shop");
     assertThat(put("config/mail/data", "a: 2")).isEqualTo("true");
     server.close();
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -383,5 +395,111 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'a': '" + "1".repeat(500_000) + "'}")).isEqualTo("true");
     keys.publisher(() -> null);
     assertThat(put("shop/db", "{}")).startsWith("503 this node cannot publish now");
+  }
+
+  private JsonValue pair(String path) throws IOException, InterruptedException {
+    return JsonValue.parse(send("GET", path, "").body()).asArray().elements().get(0);
+  }
+
+  @Test
+  void losesNoConfirmedIncrement() throws Exception {
+    assertThat(put("n?flags=0", "")).isEqualTo("true");
+    Callable<Integer> increments =
+        () -> {
+          int confirmed = 0;
+          for (int i = 0; i < 40; i++) {
+            JsonValue read = pair("n");
+            String path =
+                "n?cas=%d&flags=%d"
+                    .formatted(
+                        read.required("ModifyIndex").asLong(), read.required("Flags").asLong() + 1);
+            confirmed += put(path, "").equals("true") ? 1 : 0;
+          }
+          return confirmed;
+        };
+    ExecutorService clients = Executors.newFixedThreadPool(8);
+    long total = 0;
+    try {
+      for (Future<Integer> one : clients.invokeAll(Collections.nCopies(8, increments))) {
+        total += one.get();
+      }
+    } finally {
+      clients.shutdownNow();
+    }
+    assertThat(pair("n").required("Flags").asLong()).isEqualTo(total).isGreaterThanOrEqualTo(40);
+  }
+
+  @Test
+  void keepsTheIndexesOfAKeyThroughWritesAndRestarts() throws Exception {
+    assertThat(put("app/a", "1")).isEqualTo("true");
+    long created = modifyIndex("app/a");
+    assertThat(put("app/a", "2")).isEqualTo("true");
+    long modified = modifyIndex("app/a");
+    assertThat(put("other/a", "1")).isEqualTo("true");
+    stop();
+    start();
+    assertThat(pair("app/a").required("CreateIndex").asLong()).isEqualTo(created);
+    assertThat(headerIndex("app/?recurse")).isEqualTo(modified).isGreaterThan(created);
+    assertThat(send("DELETE", "app/a?cas=" + modified, "").body()).isEqualTo("true");
+    assertThat(put("app/a", "2")).isEqualTo("true");
+    assertThat(pair("app/a").required("CreateIndex").asLong()).isGreaterThan(modified);
+  }
+
+  @Test
+  void deletesNoTreeConditionallyOrOfAnotherProduct() throws Exception {
+    assertThat(put("app/a", "1")).isEqualTo("true");
+    assertThat(send("DELETE", "app/?recurse&cas=1", "").statusCode()).isEqualTo(400);
+    assertThat(send("DELETE", "app/a?cas=0", "").body()).isEqualTo("false");
+    assertThat(send("DELETE", "app/b?cas=5", "").body()).isEqualTo("true");
+    assertThat(get("app/a")).isEqualTo("1");
+    assertThat(send("DELETE", "blog/?recurse", "").body()).contains("does not store");
+    assertThat(send("DELETE", "none/?recurse", "").body()).isEqualTo("true");
+  }
+
+  @Test
+  void readsAtOnceWhatGossipOrACommandHasStored() throws Exception {
+    ConfigStore command =
+        new ConfigStore(
+            folder, new FileStore(Clock.systemUTC(), log::add), Clock.systemUTC(), 3, log::add);
+    for (int i = 1; i <= 10; i++) {
+      JsonObject value = JsonObject.builder().put("a", i).build();
+      var unused =
+          (i % 2 == 0 ? store : command).apply(Update.of(new Key("shop", "db"), i, value), "test");
+      assertThat(get("shop/db")).isEqualTo(value.compact());
+    }
+  }
+
+  @Test
+  void aViewThatIsStuckServesOnlyUnchangedKeys() throws Exception {
+    assertThat(put("a", "1")).isEqualTo("true");
+    assertThat(put("b", "1")).isEqualTo("true");
+    assertThat(get("a") + get("b")).isEqualTo("11");
+    store.readers().pause();
+    try {
+      assertThat(put("a", "2")).isEqualTo("true");
+      assertThat(send("GET", "a", "").statusCode()).isEqualTo(500);
+      assertThat(send("GET", "a?stale&raw", "").body()).isEqualTo("1");
+      assertThat(get("b")).isEqualTo("1");
+    } finally {
+      store.readers().resume();
+    }
+  }
+
+  @Test
+  void aWatchThatOutlivesARestartCountsAsDelivery() throws Exception {
+    Key key = new Key("shop", "db");
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    long index = modifyIndex("shop/db");
+    stop();
+    start();
+    store.readers().track(key);
+    FutureTask<Long> watch = new FutureTask<>(() -> headerIndex("shop/?recurse&index=" + index));
+    new Thread(watch).start();
+    await().until(() -> store.readers().isWatched(key));
+    assertThat(store.readers().wasDelivered(key, store.newest(key).orElseThrow())).isTrue();
+    assertThat(put("other", "1")).isEqualTo("true");
+    long unrelated = modifyIndex("other");
+    assertThat(send("DELETE", "shop/?recurse", "").body()).isEqualTo("true");
+    assertThat(watch.get(60, SECONDS)).isGreaterThan(unrelated);
   }
 }

@@ -1,0 +1,493 @@
+package io.github.serfhandler.network.api.kv;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.kv.KvMapping;
+import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.network.api.BlockingQuery;
+import io.github.serfhandler.network.api.kv.KeyTable.Pair;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.Sender;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains the {@link KeyTable} through which the key-value API sees this node's configuration.
+ * Each key appears as {@code PRODUCT/KEY} and as {@code config/PRODUCT/KEY}. The {@link PlainPair}s
+ * of the node's own products are served too. Thread-safe.
+ *
+ * <p>A background thread scans for changes every five seconds, and immediately after {@link
+ * #changed}. Names and versions are kept in memory; values are read on request. A request that
+ * follows a write waits until the table has it; see {@link #current}.
+ *
+ * <p>Requests without a token see only the products that this node belongs to, because every user
+ * of the machine can send them. The names of these products are saved in a file, so that
+ * applications get their configuration even if the Serf agent is down when the next process starts.
+ */
+public final class KeyView implements AutoCloseable {
+  private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /** The longest time that requests wait for a write to appear in the table. */
+  private static final Duration MAX_DELAY = Duration.ofSeconds(5);
+
+  private static final String OWN_PRODUCTS_FILE = "own-products.json";
+  private static final String OWN_PRODUCTS = "products";
+
+  /** The prefix of each key's alias. */
+  private static final String PREFIX = KvMapping.ALIAS_FOLDER;
+
+  private final ConfigStore store;
+  private final boolean isEnabled;
+  private final ConfigIndex index;
+  private final DisabledReads disabledReads;
+  private volatile KeyTable table = new KeyTable(new TreeMap<>(), 1, 1);
+  private final System.Logger log;
+  private final WorkerThread worker = WorkerThread.shared();
+  private volatile BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener = (keys, news) -> {};
+
+  /** The products whose keys are served; null until the Serf agent responds. */
+  private volatile @Nullable Set<String> products;
+
+  /** The products that this node belongs to; null if no Serf agent has ever reported them. */
+  private volatile @Nullable Set<String> ownProducts;
+
+  /** All products of the cluster. New plain pairs are stored in {@link #defaultProduct}. */
+  private volatile Set<String> clusterProducts = Set.of();
+
+  private volatile String defaultProduct = "";
+
+  private final Set<Written> written = ConcurrentHashMap.newKeySet();
+  private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+
+  /** The last result of {@link ConfigStore#externalChange}. */
+  @GuardedBy("this")
+  private long externalChange;
+
+  /**
+   * A write that the table may not have yet.
+   *
+   * @param key null if another process has written any keys
+   */
+  private record Written(@Nullable Key key, long nanos, CompletableFuture<Void> shown) {}
+
+  /** A blocking query, with the index that its selection had when it began. */
+  private record Watch(KeySelection selection, long index, CompletableFuture<Boolean> woken) {}
+
+  // Confined to the worker thread.
+  private final StateFile ownProductsFile;
+  private final KeyIndexes indexes;
+  private List<String> problems = List.of();
+
+  /** The API name of each key that holds a plain pair. */
+  private volatile Map<Key, String> plainNames = Map.of();
+
+  /** Whether the initial scan of the files has finished. */
+  private volatile boolean isLoaded;
+
+  /**
+   * Creates the view and starts the thread that scans for changes.
+   *
+   * @param index the index of the configuration store; closed with this object
+   * @param isEnabled false to disable the key-value API
+   */
+  public KeyView(ConfigIndex index, boolean isEnabled, System.Logger log) {
+    this.store = index.store();
+    this.isEnabled = isEnabled;
+    this.index = index;
+    index.follow(worker::signal);
+    FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
+    this.indexes = new KeyIndexes(files, store.folder(), Instant.now(), log);
+    this.externalChange = store.externalChange();
+    this.log = log;
+    this.disabledReads = new DisabledReads(log);
+    this.ownProductsFile = new StateFile(files, store.folder(), OWN_PRODUCTS_FILE, log);
+    Set<String> last = ownProductsFile.read(Set.of(), KeyView::parseProducts);
+    this.ownProducts = last.isEmpty() ? null : last;
+    written(null); // Writes wait for the first scan.
+    store.onStored(this::written);
+    worker.start("api-configuration", this::refresh, log);
+  }
+
+  /** Sets a listener that receives the configuration index after each refresh. */
+  public void listener(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> next) {
+    listener = next;
+    worker.signal();
+  }
+
+  /**
+   * Sets the products whose keys are served. Until the first call, all products that have files are
+   * served.
+   *
+   * @param own the products in this node's tags; empty while the tags are lost
+   * @param subscribed the fallback for {@code own} on a node whose tags have never named a product
+   */
+  public void products(Set<String> names, Collection<String> own, Set<String> subscribed) {
+    boolean isNew = !names.equals(products);
+    if (isNew) {
+      products = Set.copyOf(names);
+    }
+    Set<String> belongsTo = own.isEmpty() && ownProducts == null ? subscribed : Set.copyOf(own);
+    if (!belongsTo.isEmpty() && !belongsTo.equals(ownProducts)) {
+      ownProducts = Set.copyOf(belongsTo);
+      isNew = true;
+    }
+    if (isNew) {
+      worker.signal();
+    }
+  }
+
+  /**
+   * Sets the products of the cluster, which determine which API names refer to configuration keys.
+   *
+   * @param first the default product of this node; empty if it has none
+   */
+  public void cluster(Set<String> all, String first) {
+    clusterProducts = all;
+    if (!first.equals(defaultProduct)) {
+      defaultProduct = first;
+      worker.signal();
+    }
+  }
+
+  /** Returns the configuration that a name of the form {@code [config/]PRODUCT/KEY} denotes. */
+  Optional<Key> configuration(String name) {
+    return KvMapping.configurationKey(name)
+        .filter(key -> products == null || isProduct(key.product()));
+  }
+
+  /** Returns the key that clients see under a name. */
+  Optional<Key> find(String name) {
+    return table.find(name).map(item -> item.pair().key());
+  }
+
+  /**
+   * Returns the key and content under which a pair is stored.
+   *
+   * @throws RejectedException in the same cases as {@link KvMapping#of}
+   */
+  KvMapping mapping(PlainPair pair) {
+    Set<String> targets = new TreeSet<>(Objects.requireNonNullElse(ownProducts, Set.<String>of()));
+    // The publisher rejects a product that this node does not store.
+    configuration(pair.name()).ifPresent(key -> targets.add(key.product()));
+    find(pair.name()).ifPresent(key -> targets.add(key.product()));
+    String product = defaultProduct;
+    return KvMapping.of(
+        pair,
+        isOwn(product) ? product : "",
+        targets,
+        key -> Files.exists(key.file(store.folder())));
+  }
+
+  /** Returns whether this node knows a product of that name. */
+  boolean isProduct(String name) {
+    Set<String> shown = products;
+    return clusterProducts.contains(name)
+        || (shown != null && shown.contains(name))
+        || index.products().contains(name);
+  }
+
+  /** Returns the configuration key in which a plain pair is or will be stored. */
+  Key plainKey(String name) {
+    Optional<Key> known = find(name).filter(PlainPair::isKey);
+    if (known.isPresent()) {
+      return known.get();
+    }
+    String product = defaultProduct;
+    if (product.isEmpty() || !isOwn(product)) {
+      throw new HttpException(
+          503,
+          "this node has no product to store the key in; set the tag products of its Serf agent, or wait until the Serf agent responds");
+    }
+    return PlainPair.key(product, name);
+  }
+
+  /** Returns whether a client may read the keys of a product. */
+  public boolean isReadable(String product, Sender sender) {
+    return sender.allowed() || isOwn(product);
+  }
+
+  private boolean isOwn(String product) {
+    Set<String> own = ownProducts;
+    return own == null || own.contains(product);
+  }
+
+  boolean isEnabled() {
+    return isEnabled;
+  }
+
+  ConfigIndex index() {
+    return index;
+  }
+
+  DisabledReads disabledReads() {
+    return disabledReads;
+  }
+
+  /** Returns the latest table, which may lack a recent write. */
+  KeyTable table() {
+    if (isEnabled && !isLoaded) {
+      // With a 404, clients would assume that all keys were deleted.
+      throw new HttpException(500, "the configuration is still loading; try again");
+    }
+    return table;
+  }
+
+  /** Makes later requests for a key wait until it has been read again. */
+  void written(@Nullable Key key) {
+    if (isEnabled) {
+      written.add(new Written(key, System.nanoTime(), new CompletableFuture<>()));
+      worker.signal();
+    }
+  }
+
+  /**
+   * Returns a future that tells whether the table has all earlier writes to a selection. It waits a
+   * few seconds for them, but not for other keys. Accesses the disk.
+   */
+  CompletableFuture<Boolean> current(KeySelection selection) {
+    synchronized (this) {
+      long now = store.externalChange();
+      if (now != externalChange) {
+        externalChange = now;
+        written(null);
+      }
+    }
+    List<Written> awaited = written.stream().filter(one -> mayBeIn(selection, one.key)).toList();
+    if (awaited.isEmpty()
+        || awaited.stream().anyMatch(one -> System.nanoTime() - one.nanos > MAX_DELAY.toNanos())) {
+      return CompletableFuture.completedFuture(awaited.isEmpty());
+    }
+    return CompletableFuture.allOf(
+            awaited.stream().map(Written::shown).toArray(CompletableFuture[]::new))
+        .thenApply(done -> true)
+        .completeOnTimeout(false, MAX_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns the error for a request for which {@link #current} has failed. */
+  static HttpException behind(KeySelection selection) {
+    return new HttpException(
+        500,
+        "cannot read the latest change of %s, because the disk is slow or failing; try again, or see: serf-handler status"
+            .formatted(SafeText.quote(selection.name())));
+  }
+
+  private boolean mayBeIn(KeySelection selection, @Nullable Key key) {
+    if (key == null || selection.contains(key.toString()) || selection.contains(PREFIX + key)) {
+      return true;
+    }
+    String name = plainNames.get(key);
+    return name != null
+        ? selection.contains(name)
+        : PlainPair.isKey(key)
+            && (selection.isPrefix() || key.equals(PlainPair.key(key.product(), selection.name())));
+  }
+
+  /** Completes when the index of a selection exceeds that of a query, or the query times out. */
+  CompletableFuture<Boolean> await(KeySelection selection, BlockingQuery query) {
+    KeyTable before = table();
+    long known = query.index() == 0 ? Long.MAX_VALUE : before.index(selection);
+    if (known > query.index()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    Watch watch = new Watch(selection, known, query.startAfter(before.last()));
+    watches.add(watch);
+    if (table.index(selection) > known) {
+      watch.woken.complete(true);
+    }
+    return watch.woken.whenComplete((result, error) -> watches.remove(watch));
+  }
+
+  /** Triggers an immediate scan for changes. */
+  public void changed() {
+    worker.signal();
+  }
+
+  /** Saves the names of this node's products for the next process. */
+  private void saveOwnProducts() {
+    Set<String> own = ownProducts;
+    if (own != null) {
+      JsonArray names = JsonArray.ofTexts(own.stream().sorted().toList());
+      ownProductsFile.write(JsonObject.builder().put(OWN_PRODUCTS, names).build().compact() + "\n");
+    }
+  }
+
+  private static Set<String> parseProducts(JsonValue saved) {
+    Set<String> names = new TreeSet<>();
+    saved.required(OWN_PRODUCTS).asArray().forEach(name -> names.add(name.asText()));
+    return names;
+  }
+
+  private void logProblems(List<String> found) {
+    for (String problem : found) {
+      log.log(
+          problems.contains(problem) ? Level.DEBUG : Level.WARNING,
+          "cannot read the configuration of " + problem);
+    }
+    problems = found;
+  }
+
+  private long refresh() throws InterruptedException {
+    saveOwnProducts();
+    Set<String> shown = products;
+    if (shown == null) {
+      try {
+        shown = store.products();
+      } catch (StoreException e) {
+        log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+        return REFRESH_NANOS;
+      }
+    }
+    Set<String> served = shown;
+    List<Pair> found = new ArrayList<>();
+    List<Written> writes = List.copyOf(written);
+    ConfigIndex.Refreshed refreshed = store.readers().read(() -> scan(served, writes, found));
+    logProblems(refreshed.problems());
+    if (isEnabled) {
+      updatePairs(found);
+      isLoaded = true;
+      writes.forEach(written::remove);
+      writes.forEach(one -> one.shown.complete(null));
+    } else {
+      disabledReads.published(
+          found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
+    }
+
+    listener.accept(index, refreshed);
+    return REFRESH_NANOS;
+  }
+
+  /** Refreshes the index, and adds the served keys of the products to {@code found}. */
+  private ConfigIndex.Refreshed scan(Set<String> shown, List<Written> writes, List<Pair> found)
+      throws InterruptedException {
+    for (Written one : writes) {
+      if (one.key == null) {
+        index.invalidate();
+      } else {
+        index.reread(one.key);
+      }
+    }
+    ConfigIndex.Refreshed refreshed = index.refresh(shown);
+    for (String product : shown) {
+      index
+          .keys(product)
+          .forEach(
+              (name, state) -> {
+                Key key = new Key(product, name);
+                if (isServed(key, state)) {
+                  found.add(new Pair(key, state.shown(), isOwn(product)));
+                }
+              });
+    }
+    return refreshed;
+  }
+
+  /**
+   * Returns whether a key is served: it is published, or it might be because its history file is
+   * unreadable. Per-instance metadata is omitted, because applications do not expect it among their
+   * configuration.
+   */
+  private boolean isServed(Key key, KeyState state) {
+    if (NodeMetadata.isKey(key.name())) {
+      return false;
+    }
+    return state.shown().isPresent() ? !state.shown().get().deleted() : store.hasRecord(key);
+  }
+
+  private void updatePairs(List<Pair> found) throws InterruptedException {
+    Map<String, Pair> all = new HashMap<>();
+    Map<Key, String> names = new HashMap<>();
+    String first = defaultProduct;
+    found.sort(
+        Comparator.comparing((Pair pair) -> !pair.key().product().equals(first))
+            .thenComparing(Pair::key));
+    Map<String, Pair> configuration = new HashMap<>();
+    for (Pair pair : found) {
+      String name = plainName(pair);
+      if (name.isEmpty()) {
+        configuration.put(pair.key().toString(), pair);
+        continue;
+      }
+      names.put(pair.key(), name);
+      if (KvMapping.folderProduct(name, List.of(pair.key().product())).isPresent()) {
+        all.put(name, pair);
+      } else if (isOwn(pair.key().product())) {
+        all.putIfAbsent(name, pair);
+      }
+    }
+    all.putAll(configuration);
+    configuration.forEach((name, pair) -> all.putIfAbsent(PREFIX + name, pair));
+    plainNames = names;
+    KeyTable before = table;
+    table = indexes.update(all);
+    // Searching only the changes keeps many watches of large prefixes cheap.
+    KeyTable changes = table.since(before.last());
+    for (Watch watch : watches) {
+      if (changes.index(watch.selection) > watch.index
+          && table.index(watch.selection) > watch.index) {
+        watch.woken.complete(true);
+      }
+    }
+  }
+
+  /**
+   * Returns the API name of a plain pair; empty for other keys, and while the pair is unreadable.
+   */
+  private String plainName(Pair pair) throws InterruptedException {
+    String known = plainNames.get(pair.key());
+    if (known != null || !PlainPair.isKey(pair.key()) || pair.version().isEmpty()) {
+      return known == null ? "" : known;
+    }
+    try {
+      return store
+          .content(pair.key(), pair.version().get())
+          .flatMap(content -> PlainPair.of(pair.key(), content))
+          .map(PlainPair::name)
+          .orElse("");
+    } catch (StoreException | UncheckedIOException e) {
+      log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+      return "";
+    }
+  }
+
+  /** Stops the scans and wakes all blocking queries. */
+  @Override
+  public void close() {
+    store.onStored(null);
+    WorkerThread.closeAll(List.of(worker), MAX_DELAY); // The next view reads the saved indexes.
+    index.close();
+    watches.forEach(watch -> watch.woken.complete(false));
+  }
+}
