@@ -44,11 +44,10 @@ public final class RegistrationBody {
   static final String UNUSABLE = "Unusable";
 
   /** Unsupported fields, which cannot be ignored without changing the meaning of the service. */
-  private static final List<String> UNSUPPORTED =
-      List.of("Connect", "DockerContainerID", "Kind", "Ports", "Proxy");
+  private static final List<String> UNSUPPORTED = List.of("Connect", "Kind", "Ports", "Proxy");
 
   private static final List<String> UNSUPPORTED_CHECKS =
-      List.of("AliasNode", "H2PING", "OSService", "TCPUseTLS");
+      List.of("AliasNode", "DockerContainerID", "H2PING", "OSService", "TCPUseTLS");
 
   /** Where a body comes from. */
   enum Source {
@@ -160,6 +159,9 @@ public final class RegistrationBody {
 
   /** Returns a duration field, which is a string such as {@code 10s} or a number of nanoseconds. */
   private Duration duration(String name) {
+    if (source == Source.REQUEST && get(name, JsonValue::compact, "").matches("\"?-[0-9.].*")) {
+      return Duration.ZERO; // Consul treats a negative duration as a missing one.
+    }
     return get(
         name,
         value ->
@@ -344,14 +346,19 @@ public final class RegistrationBody {
     }
   }
 
-  /** Consul requires only a target and an interval, and finds other faults when the check runs. */
+  /**
+   * Consul requires only a target with an interval, a TTL or an alias, and finds other faults when
+   * the check runs.
+   */
   private boolean isValidInConsul() {
     boolean hasTarget =
         isSet("H2PING")
             || isSet("OSService")
             || CheckKind.PROBING.stream().anyMatch(kind -> isSet(kind.name()));
-    return duration("TTL").isZero()
-        && (hasTarget ? duration("Interval").compareTo(Duration.ZERO) > 0 : isSet("AliasNode"));
+    boolean hasTtl = !duration("TTL").isZero();
+    return hasTarget
+        ? !hasTtl && !duration("Interval").isZero()
+        : hasTtl != (isSet("AliasNode") || isSet("AliasService"));
   }
 
   private CheckSpec unusable(String id, String name, String reason) {
