@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 public final class DamagedFiles {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.files");
-  private static final String FOLDER = "damaged";
+  static final String FOLDER = "damaged";
   private static final int MAX_COPIES = 3;
 
   /** The files that are written without fsync, which a machine crash can leave incomplete. */

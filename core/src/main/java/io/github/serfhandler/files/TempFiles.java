@@ -47,6 +47,11 @@ final class TempFiles {
             + (extension.find() ? extension.group() : SUFFIX));
   }
 
+  static boolean isTemporary(Path file) {
+    String name = String.valueOf(file.getFileName());
+    return name.startsWith(CHECKED) || (name.startsWith(PREFIX) && name.endsWith(SUFFIX));
+  }
+
   /** Deletes a temporary file after an error. */
   static void delete(Path temp, Exception error) {
     try {
@@ -68,8 +73,7 @@ final class TempFiles {
     // Appending "." prevents blocking if the directory was replaced with a pipe.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve("."))) {
       for (Path file : files) {
-        String name = String.valueOf(file.getFileName());
-        if (name.startsWith(CHECKED) || (name.startsWith(PREFIX) && name.endsWith(SUFFIX))) {
+        if (isTemporary(file)) {
           removeIfOlder(directory.resolve(file.getFileName()), oldest);
         }
       }
