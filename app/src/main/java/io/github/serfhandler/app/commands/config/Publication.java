@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * the update, or {@link DryRun} shows what it would do. Not thread-safe.
  */
 public final class Publication {
-  private static final Setting<Long> VERSION =
+  static final Setting<Long> VERSION =
       Setting.option(
           "--version",
           ConfigCommands.NUMBER,
@@ -198,6 +198,14 @@ public final class Publication {
           ? publication.preview(plan, true)
           : publication.send(plan);
     }
+  }
+
+  /** Returns the deletion that {@link #run} would publish, after the same checks. */
+  static Update deletion(Invocation invocation, String command, Key key, SerfClient client)
+      throws InterruptedException {
+    return new Publication(invocation, command, Optional.empty(), client)
+        .plan(key, Optional.empty())
+        .update;
   }
 
   private int preview(Plan plan, boolean showsDifference) throws InterruptedException {
