@@ -7,6 +7,7 @@ import io.github.serfhandler.config.TombstoneArchive.Deletion;
 import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.LeftoverFiles;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteBatch;
@@ -22,6 +23,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +47,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *   <li>{@code KEY.turn} next to the history file: a staged version; see {@link StagingFile};
  *   <li>{@code KEY.offer} next to the history file: the content of a large version, which becomes
  *       {@code KEY.json} if the version is staged on this node or published;
+ *   <li>{@code KEY.purged} next to the history file: the number of the last completed purge; see
+ *       {@link KeyEraser};
  *   <li>{@code KEY.record.broken} next to the history file: a history file that could not be read.
  *       Another release may be able to read it; see {@link #readSetAside}.
  * </ul>
@@ -63,6 +67,7 @@ class ConfigFiles {
   private static final String BROKEN = ".broken";
   private static final String STAGED = ".turn";
   private static final String OFFERED = ".offer";
+  private static final String PURGED = ".purged";
   private static final String RECORDS = "config";
 
   private final Path confDir;
@@ -516,6 +521,61 @@ class ConfigFiles {
 
   void removeRecord(Key key) {
     boolean unused = batch.remove(record(key));
+  }
+
+  /** Returns the products of which this node has ever stored a key. */
+  SortedSet<String> storedProducts() {
+    return names(records, "");
+  }
+
+  /** Returns whether this node may ever have stored a key of a product. */
+  boolean hasStored(String product) {
+    return !Files.notExists(records.resolve(product));
+  }
+
+  /** Returns the paths at which edited, foreign and damaged files of a key may be kept. */
+  List<Path> copies(Key key) {
+    List<Path> copies = new ArrayList<>(LeftoverFiles.backups(file(key)));
+    copies.addAll(LeftoverFiles.damaged(confDir, record(key)));
+    copies.addAll(LeftoverFiles.damaged(confDir, stagingFile(key)));
+    copies.add(beside(key, RECORD + BROKEN));
+    copies.add(edited(key));
+    return copies;
+  }
+
+  VisibleFile readCopy(Key key, Path copy) {
+    return VisibleFile.read(store, copy, key);
+  }
+
+  void remove(Path copy) {
+    boolean unused = batch.remove(copy);
+  }
+
+  /** Removes the temporary files of a product. The lock ensures that none of them is in use. */
+  void removeTemporary(String product) {
+    directories(product)
+        .forEach(directory -> LeftoverFiles.removeTemporary(directory, Instant.MAX, batch));
+  }
+
+  /** Removes the temporary files of state files and generated files that predate a time. */
+  void removeTemporary(List<Path> generated, Instant before) {
+    List<Path> all =
+        new ArrayList<>(
+            List.of(confDir.resolve(StateFile.FOLDER), LeftoverFiles.damagedFolder(confDir)));
+    generated.forEach(file -> all.add(file.toAbsolutePath().resolveSibling("")));
+    all.forEach(directory -> LeftoverFiles.removeTemporary(directory, before, batch));
+  }
+
+  /** Returns the number of a key's last completed purge; -1 if there is none. */
+  long readPurged(Key key) {
+    return store
+        .readStart(beside(key, PURGED), 100)
+        .map(part -> Version.parseNumber(new String(part.bytes(), UTF_8)))
+        .orElse(-1L);
+  }
+
+  void writePurged(Key key, long number) {
+    batch.writePrivate(beside(key, PURGED), ByteBuffer.wrap(Long.toString(number).getBytes(UTF_8)));
   }
 
   /** Makes all changes so far durable. Until then, any subset of them may survive a crash. */

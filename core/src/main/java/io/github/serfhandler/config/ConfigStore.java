@@ -57,6 +57,9 @@ public final class ConfigStore {
   /** Mode of the first file of a product: only for its owner, because it may contain passwords. */
   public static final int DEFAULT_MODE = 0600;
 
+  /** The name of the synthetic key that offers the values of several keys, each as a field. */
+  public static final String CHANGE_SET = "keys.that.change.together";
+
   private static final Optional<Drift> BEHIND = Optional.of(Drift.BEHIND);
 
   /**
@@ -241,8 +244,9 @@ public final class ConfigStore {
   /**
    * Creates a store. Directories are created on demand.
    *
-   * @param history the number of older versions to keep for each key, 0 to {@link #MAX_HISTORY}; 0
-   *     is treated as 1, because a stale file left by a crash is recognized by its version
+   * @param history the number of older versions to keep for each key, 0 to {@link #MAX_HISTORY};
+   *     with 0, an update keeps one until {@link #trim}, because a stale file left by a crash is
+   *     recognized by its version
    * @param mode the permission bits of new files; empty to use those of most files of the product,
    *     or {@link #DEFAULT_MODE} if there are none
    * @param notices receives one-line messages for the user, which contain no configuration values;
@@ -285,7 +289,7 @@ public final class ConfigStore {
       throw new IllegalArgumentException(
           "history length " + history + " is not between 0 and " + MAX_HISTORY);
     }
-    return Math.max(1, history);
+    return history;
   }
 
   /** Sets the length of the history and the mode of new files, as the constructor does. */
@@ -322,7 +326,8 @@ public final class ConfigStore {
     lock.acquire();
     try {
       UpdateTransaction transaction =
-          new UpdateTransaction(this, files, history, time, KeyHistoryFile.origin(origin));
+          new UpdateTransaction(
+              this, files, Math.max(1, history), time, KeyHistoryFile.origin(origin));
       for (Update update : updates) {
         transaction.add(update);
       }
@@ -344,6 +349,7 @@ public final class ConfigStore {
   public void stage(Update update, StagedVersion staged) throws InterruptedException {
     lock.acquire();
     try {
+      PurgeMarker.requireNotPurged(files, update);
       new Staging(this, files).stage(update, staged).ifPresent(notices);
     } finally {
       lock.release();
@@ -376,6 +382,7 @@ public final class ConfigStore {
     lock.acquire();
     try {
       files.check(update.key());
+      PurgeMarker.requireNotPurged(files, update);
       files.writeOffered(update);
       files.sync();
     } finally {
@@ -674,6 +681,48 @@ public final class ConfigStore {
     } finally {
       lock.release();
     }
+  }
+
+  /** See {@link KeyEraser#erase}. */
+  void erase(PurgeMarker marker, boolean isRecheck, Runnable otherCopies)
+      throws InterruptedException {
+    lock.acquire();
+    try {
+      new KeyEraser(this, marker).erase(isRecheck, otherCopies);
+    } finally {
+      lock.release();
+    }
+  }
+
+  boolean keepsNoHistory() {
+    return history == 0;
+  }
+
+  /** Drops the versions of a key that exceed the length of the history. */
+  void trim(Key key) throws InterruptedException {
+    try {
+      Optional<KeyHistoryFile> record = files.readRecord(key);
+      if (record.isEmpty() || record.get().entries().size() <= history + 1) {
+        return;
+      }
+    } catch (BrokenException | StoreException e) {
+      return; // The file is reported when its product is read.
+    }
+    lock.acquire();
+    try {
+      files.check(key);
+      StoredKey stored = read(key);
+      if (complete(key, stored).newest().isPresent()) {
+        files.writeRecord(key, stored.record().orElseThrow().trimmed(history));
+        files.sync();
+      }
+    } finally {
+      lock.release();
+    }
+  }
+
+  void notice(String message) {
+    notices.accept(message);
   }
 
   /** Returns the configuration directory. */

@@ -248,6 +248,25 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return new KeyHistoryFile(List.copyOf(keptEntries), keptContents, access);
   }
 
+  /** Returns a copy with at most {@code history} older versions. */
+  KeyHistoryFile trimmed(int history) {
+    int size = Math.min(entries.size(), history + 1);
+    return new KeyHistoryFile(entries.subList(0, size), contents.subList(0, size), access);
+  }
+
+  /** Returns a copy without the versions up to a number; see {@link KeyEraser} for the newest. */
+  KeyHistoryFile purged(long number) {
+    Version newest = newest().version();
+    if (!newest.deleted() && newest.number() < number) {
+      Entry tombstone =
+          new Entry(
+              Version.ofDeletion(newest.number()), newest().time(), "purge", Optional.empty(), 0);
+      return of(tombstone, new byte[0]).withAccess(access);
+    }
+    return trimmed(
+        (int) entries.stream().skip(1).filter(old -> old.version().number() > number).count());
+  }
+
   /** Returns the total length of all contents. */
   int contentBytes() {
     int bytes = 0;

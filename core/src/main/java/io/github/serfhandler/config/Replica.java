@@ -11,6 +11,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Sha256;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -148,6 +149,11 @@ public final class Replica {
     default String describe(Key key) {
       return "unknown: the serf-handler daemon is not running on that node";
     }
+
+    /** Returns the generated files, beside which a crash can leave temporary files with values. */
+    default List<Path> files() {
+      return List.of();
+    }
   }
 
   /**
@@ -173,6 +179,7 @@ public final class Replica {
 
   private final ConfigStore store;
   private final Trust trust;
+  private final Purges purges;
   private final UpdateValidator validator;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> kept = ConcurrentHashMap.newKeySet();
@@ -212,6 +219,12 @@ public final class Replica {
     this.store = store;
     this.trust = trust;
     this.validator = validator;
+    this.purges = new Purges(this, store);
+  }
+
+  /** Returns the component that erases earlier values. */
+  public Purges purges() {
+    return purges;
   }
 
   /** Sets the component that tracks the effects of changes. */
@@ -242,6 +255,10 @@ public final class Replica {
    */
   public String pending(Key key, Duration timeout) throws InterruptedException {
     return effects.await(key, timeout);
+  }
+
+  List<Path> generatedFiles() {
+    return effects.files();
   }
 
   /** Returns the underlying store. */
@@ -340,6 +357,7 @@ public final class Replica {
       throw e;
     }
     applied(update, result);
+    purges.stored(update.key());
     return result;
   }
 
@@ -366,6 +384,9 @@ public final class Replica {
         for (int i = 0; i < stored.size(); i++) {
           results.put(checked.get(i), stored.get(i));
           applied(checked.get(i), stored.get(i));
+          if (!stored.get(i).isError()) {
+            purges.stored(checked.get(i).key());
+          }
         }
       } catch (StoreException e) { // The lock could not be acquired.
         checked.forEach(update -> results.put(update, UpdateResult.error(update, e)));
@@ -383,7 +404,7 @@ public final class Replica {
   }
 
   /** Verifies a version's signature and returns the signer; see {@link Trust#check}. */
-  private Optional<String> signer(Key key, Version version, Optional<String> signature) {
+  Optional<String> signer(Key key, Version version, Optional<String> signature) {
     try {
       return trust.check(key, version, signature);
     } catch (RejectedException e) {

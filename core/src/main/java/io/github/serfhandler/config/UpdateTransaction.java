@@ -105,10 +105,11 @@ final class UpdateTransaction {
       results.add(new UpdateResult(Result.OLDER_OR_EQUAL, version, notice));
       return;
     }
+    PurgeMarker.requireNotPurged(files, update);
     if (file.isPresent() || !update.isDeletion()) {
       files.prepareFile(key);
     }
-    if (record.isEmpty()) {
+    if (record.isEmpty() && !purgesStoredKey(update)) {
       store.limit().add(key, this);
     }
     Optional<String> kept =
@@ -158,6 +159,12 @@ final class UpdateTransaction {
     }
     results.add(new UpdateResult(Result.OLDER_OR_EQUAL, deleted, Optional.empty()));
     return true;
+  }
+
+  /** Returns whether an update is a marker that the limit on the number of keys must not block. */
+  private boolean purgesStoredKey(Update update) {
+    Optional<PurgeMarker> marker = PurgeMarker.of(update);
+    return marker.isPresent() && store.hasRecord(marker.get().key());
   }
 
   /** Returns a history file for the version that an unmanaged value file contains. */

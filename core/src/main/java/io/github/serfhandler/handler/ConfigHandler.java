@@ -7,6 +7,8 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
+import io.github.serfhandler.config.Purges;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
@@ -224,6 +226,11 @@ public class ConfigHandler extends SerfHandler {
 
   private @Nullable Payload update(ConfigEvent kind, ConfigMessage message, String origin)
       throws InterruptedException {
+    if (kind == ConfigEvent.UPDATED
+        && message.isPurge()
+        && PurgeMarker.of(message.update()).isPresent()) {
+      return purge(message, origin);
+    }
     if (!isInterested(message)) {
       return null;
     }
@@ -261,6 +268,21 @@ public class ConfigHandler extends SerfHandler {
     return pending.isEmpty()
         ? OK
         : Payload.ofText(ResponseToken.PENDING.write(SafeText.shorten(pending, MAX_REASON)));
+  }
+
+  /** Handles a purge, which also concerns a node that has left the product. */
+  private @Nullable Payload purge(ConfigMessage message, String origin)
+      throws InterruptedException {
+    Duration timeout = message.wantsEffects() ? EFFECTS_TIMEOUT : Duration.ZERO;
+    String pending =
+        node().replica().purges().apply(message.update(), origin, isInterested(message), timeout);
+    if (!message.wantsEffects()) {
+      return message.wantsAnswer() && isInterested(message) ? OK : null;
+    }
+    return Payload.ofText(
+        pending.isEmpty()
+            ? Purges.ERASED
+            : ResponseToken.PENDING.write(SafeText.shorten(pending, MAX_REASON)));
   }
 
   private @Nullable Payload status(Payload payload) throws InterruptedException {

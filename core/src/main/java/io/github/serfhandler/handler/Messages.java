@@ -8,6 +8,8 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.config.publish.ConfigEvent;
@@ -92,15 +94,25 @@ public final class Messages {
 
   /** Returns whether the event publishes or deletes per-instance metadata. */
   static boolean isInstanceMetadata(SerfEvent event) {
+    Key key = publishedKey(event);
+    return key != null && NodeMetadata.isKey(key.name());
+  }
+
+  /** Returns whether the event publishes a {@link PurgeMarker}. */
+  static boolean isPurge(SerfEvent event) {
+    Key key = publishedKey(event);
+    return key != null && PurgeMarker.isKey(key);
+  }
+
+  private static @Nullable Key publishedKey(SerfEvent event) {
     Payload payload =
         event instanceof UserEvent user
             ? user.payload()
             : event instanceof QueryEvent query ? query.payload() : Payload.EMPTY;
     try {
-      return isPublication(event)
-          && NodeMetadata.isKey(ConfigMessage.parse(payload.bytes()).key().name());
+      return isPublication(event) ? ConfigMessage.parse(payload.bytes()).key() : null;
     } catch (RejectedException e) {
-      return false;
+      return null;
     }
   }
 

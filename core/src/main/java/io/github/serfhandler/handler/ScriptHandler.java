@@ -67,6 +67,7 @@ public final class ScriptHandler implements Handler {
   public boolean wants(SerfEvent event) {
     return !(event instanceof UnknownEvent)
         && spec.on().delivers(event)
+        && !Messages.isPurge(event)
         && (!Messages.isInternal(event)
             || spec.on().names(event)
             || (Messages.isPublication(event) && !Messages.isInstanceMetadata(event)));

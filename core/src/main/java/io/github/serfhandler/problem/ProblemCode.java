@@ -143,7 +143,8 @@ public enum ProblemCode {
   CONFIG_HANDLER_MISSING(128, Kind.HANDLER),
   KV_DISABLED(129, Kind.MACHINE),
   FAILED_AFTER_CHANGE(130, Kind.SERVICE),
-  ROLLOUT_UNVERIFIED(131, Kind.CONFIG);
+  ROLLOUT_UNVERIFIED(131, Kind.CONFIG),
+  VALUES_NOT_ERASED(136, Kind.CONFIG);
 
   private final int number;
   private final Kind kind;

@@ -6,6 +6,7 @@ import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,11 @@ final class KeyEffects implements Replica.Effects {
   @Override
   public String await(Key key, Duration timeout) throws InterruptedException {
     return files.await(key.toString(), timeout).reason();
+  }
+
+  @Override
+  public List<Path> files() {
+    return specs.stream().map(FileSpec::path).toList();
   }
 
   @Override

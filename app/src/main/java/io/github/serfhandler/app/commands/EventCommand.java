@@ -15,6 +15,7 @@ import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.EventStream;
+import io.github.serfhandler.client.MemberEvent;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.cluster.Queries;
@@ -150,6 +151,9 @@ final class EventCommand implements Command.Work {
       for (String line : printed.lines(MAX_PRINTED_LINES)) {
         log.log(Level.INFO, "printed: " + line);
       }
+    }
+    if (forked.event() instanceof MemberEvent) {
+      node.erasePendingValues();
     }
     invocation.out().writeBytes(report.answer().bytes());
     log(report, node.updated(), log);

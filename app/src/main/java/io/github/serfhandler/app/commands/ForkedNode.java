@@ -21,6 +21,7 @@ import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.handler.Self;
 import java.nio.file.Files;
@@ -131,6 +132,18 @@ final class ForkedNode implements LocalNode {
     return ProductSubscription.of(products, settings.value(SettingsTable.OBSERVE));
   }
 
+  /** Completes pending erasures, as the daemon does when it starts. */
+  void erasePendingValues() throws InterruptedException {
+    try {
+      // This check keeps nodes without configuration from loading the classes of the store.
+      if (Files.exists(confDir().resolve(StateFile.FOLDER).resolve("config"))) {
+        replica().purges().sweep();
+      }
+    } catch (StoreException e) {
+      log.log(System.Logger.Level.WARNING, String.valueOf(e.getMessage()));
+    }
+  }
+
   private synchronized ConfigStore store() {
     if (store == null) {
       store = ConfigStoreSettings.open(settings, new Notices());
@@ -182,6 +195,13 @@ final class ForkedNode implements LocalNode {
                 + e.getMessage();
         log.log(System.Logger.Level.WARNING, problem);
       }
+    }
+
+    @Override
+    public List<Path> files() {
+      return settings.value(SettingsTable.FILES_RENDER).stream()
+          .map(file -> file.path(settings))
+          .toList();
     }
 
     @Override

@@ -206,6 +206,7 @@ _serf_handler() {
 |config|help config|;rollback;
 |config rollback|;--to=;
 |config|help config|;delete;
+|config delete|;--purge;
 |config|help config|;restore;
 |config|help config|;export;
 |config|help config|;import;

@@ -199,6 +199,7 @@ complete -c serf-handler -n '__serf_handler_typed "config diff"' -l file -d 'com
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a rollback -d 'republishes an earlier version of a key, or aborts its rolling update'
 complete -c serf-handler -n '__serf_handler_typed "config rollback"' -l to -x -d 'version to roll back to (default: the newest with different content)'
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a delete -d 'deletes a key on the nodes of a product'
+complete -c serf-handler -n '__serf_handler_typed "config delete"' -l purge -d 'also erase the earlier values, and wait until all nodes confirm'
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a restore -d 'reverts local edits to a configuration file'
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a export -d 'prints all keys, for a backup or migration'
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a import -d 'publishes the keys of an export'

@@ -376,6 +376,8 @@ _serf-handler() {
     flags+=('*--to=[version to roll back to (default\: the newest with different content)]:N:()')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('delete:deletes a key on the nodes of a product')
+  [[ $command == ('config delete') ]] &&
+    flags+=('*--purge[also erase the earlier values, and wait until all nodes confirm]')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('restore:reverts local edits to a configuration file')
   [[ $command == ('config'|'help config') ]] &&

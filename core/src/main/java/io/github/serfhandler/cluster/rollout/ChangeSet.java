@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
@@ -35,7 +36,7 @@ record ChangeSet(List<Update> updates) {
   private static final String WIRE_NAME = "+";
 
   /** The name of the synthetic key in files. */
-  private static final String NAME = "keys.that.change.together";
+  private static final String NAME = ConfigStore.CHANGE_SET;
 
   ChangeSet {
     updates = List.copyOf(updates);

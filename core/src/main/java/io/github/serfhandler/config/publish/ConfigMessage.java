@@ -1,9 +1,11 @@
 package io.github.serfhandler.config.publish;
 
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Preview;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
@@ -146,6 +148,13 @@ public final class ConfigMessage {
   /** Returns the product of the key. */
   public String product() {
     return product;
+  }
+
+  /** Returns whether the message names the key of a {@link PurgeMarker}. Never throws. */
+  public boolean isPurge() {
+    return members.member("k").orElse(null) instanceof JsonText name
+        && NameRules.isLegal(name.asText())
+        && PurgeMarker.isKey(key());
   }
 
   /** Returns whether the sender of a query waits for responses. */

@@ -3,6 +3,7 @@ package io.github.serfhandler.config.validation;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 
@@ -47,11 +48,12 @@ public record KeyPattern(String product, String key) {
 
   /**
    * Returns whether the pattern matches a key. Wildcards alone do not match per-instance metadata
-   * keys, which change with every instance.
+   * keys, which change with every instance. No pattern matches a {@link PurgeMarker}.
    */
   public boolean matches(Key other) {
     return matchesName(product, other.product())
         && matchesName(key, other.name())
+        && !PurgeMarker.isKey(other)
         && (!NodeMetadata.isKey(other.name()) || key.startsWith(SharedMetadata.KEY_PREFIX));
   }
 

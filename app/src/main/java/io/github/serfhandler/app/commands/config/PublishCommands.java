@@ -155,12 +155,17 @@ public final class PublishCommands {
   static Command delete() {
     return command(
             "config delete", "deletes a key on the nodes of a product", PublishCommands::delete)
-        .options(withDryRun(Publication.OPTIONS))
+        .options(
+            withDryRun(
+                Stream.concat(Stream.of(Purge.OPTION), Publication.OPTIONS.stream()).toList()))
         .arguments("PRODUCT KEY");
   }
 
   private static int delete(Invocation invocation) throws IOException, InterruptedException {
     Key key = PairNames.key(invocation);
+    if (invocation.value(Purge.OPTION)) {
+      return Purge.run(invocation, key);
+    }
     return Publication.run(
         invocation, LocalCopy.command("delete", key), key, Optional.empty(), Optional.empty());
   }

@@ -1,0 +1,42 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.config.Purges;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.util.WorkerThread;
+import java.time.Duration;
+
+/** Completes pending erasures after each start and reload, and retries those that have failed. */
+final class PurgeModule implements AgentModule {
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+
+  private final Purges purges;
+  private final WorkerThread worker = WorkerThread.shared();
+
+  /** Confined to the worker. */
+  private boolean isSwept;
+
+  PurgeModule(Replica replica) {
+    purges = replica.purges();
+  }
+
+  @Override
+  public void register(Registry registry) {
+    registry.lifecycle.add(Lifecycle.Part.CONFIG_SYNC, worker::close);
+    registry.report(Duration.ZERO, purges::problems);
+    worker.start("config-purge", this::step, Daemon.LOG);
+  }
+
+  private long step() throws InterruptedException {
+    purges.retry();
+    if (!isSwept) {
+      try {
+        purges.sweep();
+        isSwept = true;
+      } catch (StoreException e) { // The unreadable directory is reported for each product.
+        Daemon.LOG.log(System.Logger.Level.DEBUG, String.valueOf(e.getMessage()));
+      }
+    }
+    return RETRY_INTERVAL.toNanos();
+  }
+}

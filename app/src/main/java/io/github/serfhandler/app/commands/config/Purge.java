@@ -1,0 +1,279 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.NaturalOrder;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.ProgressWait;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
+import io.github.serfhandler.config.Purges;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.files.managed.Progress;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.legacy.ResponseToken;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * {@code config delete --purge}: publishes a deletion and a {@link PurgeMarker}, and collects each
+ * node's confirmation. Used once, by one thread.
+ *
+ * <p>All nodes must confirm, because the tags do not show which of them watch a source, subscribe
+ * in their settings, or once belonged to the product.
+ */
+final class Purge {
+  static final Setting<Boolean> OPTION =
+      Setting.ofSwitch(
+          "--purge", "also erase the earlier values, and wait until all nodes confirm");
+
+  /** How long the command waits by default after the last confirmation. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /** How far signing a marker again may have raised its version above its number. */
+  private static final int MAX_RENEWALS = 1000;
+
+  private record Result(String word, String reason) {
+    static final Result ERASED = new Result("erased", "");
+    static final Result OLDER =
+        new Result("unsupported", "the node runs an older serf-handler; upgrade it");
+  }
+
+  private final Invocation invocation;
+  private final SerfClient client;
+  private final ProductNodes cluster;
+  private final Key key;
+  private final String command;
+  private final SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
+
+  private Purge(Invocation invocation, SerfClient client, Key key) {
+    this.invocation = invocation;
+    this.client = client;
+    this.cluster = new ProductNodes(client, invocation);
+    this.key = key;
+    this.command = LocalCopy.command("delete", key) + " --purge";
+  }
+
+  static int run(Invocation invocation, Key key) throws InterruptedException {
+    for (Setting<?> option :
+        List.of(DryRun.OPTION, NodeResults.WAIT_FOR, NodeResults.NODES, NodeResults.TAG)) {
+      if (invocation.given(option).isPresent()) {
+        throw new UsageException(
+            "--purge and " + option + " are mutually exclusive; omit one of them");
+      }
+    }
+    if (NodeMetadata.isKey(key.name())) {
+      throw new UsageException("cannot purge " + key + ": it is an internal key; omit --purge");
+    }
+    try (SerfClient client = Factories.client(invocation.settings())) {
+      new Purge(invocation, client, key).purge();
+      return ExitStatus.DONE;
+    } catch (RejectedException e) {
+      throw new FailedException("cannot purge " + key + ": " + e.reason(), e);
+    }
+  }
+
+  private void purge() throws InterruptedException {
+    ProductNodes.Answers answers = cluster.queryBeforeChange(key, Duration.ZERO);
+    Optional<Version> newest = newest(key, answers);
+    long last = newest.map(Version::number).orElse(-1L);
+    Optional<Long> given = invocation.given(Publication.VERSION);
+    long unpublished = unpublished(answers, last);
+    long number = given.orElse(Math.max(last, unpublished + 1));
+    boolean isDeleted = newest.map(Version::deleted).orElse(unpublished >= 0);
+    Update deletion = Update.ofDeletion(key, number);
+    if (number >= last && !isDeleted) {
+      deletion = Publication.deletion(invocation, command, key, client);
+      number = Math.max(number, deletion.version().number());
+    }
+    Update marker = cluster.sign(marker(number), answers);
+    if (number >= last) {
+      Publisher.Message unused = cluster.send(cluster.sign(deletion.withNumber(number), answers));
+    }
+    // Serf replays events but not queries, so a node to which it replays a value needs this event.
+    Publisher.Message unused = cluster.send(marker);
+    confirm(marker);
+    addUnavailable();
+    report(number);
+  }
+
+  private Optional<Version> newest(Key subject, ProductNodes.Answers answers)
+      throws InterruptedException {
+    Optional<Version> own = invocation.configStore().newest(subject);
+    return NextVersion.of(
+            subject,
+            own,
+            answers.knowing(own),
+            Factories.trust(invocation.settings()),
+            invocation::warn)
+        .newest();
+  }
+
+  /**
+   * Returns the highest plausible number of a staged or rolled-back version; -1 if there is none.
+   */
+  private static long unpublished(ProductNodes.Answers answers, long last) {
+    return answers.statuses().values().stream()
+        .flatMap(status -> status.key().stream())
+        .mapToLong(status -> Math.max(status.trying(), status.takenBack().orElse(-1L)))
+        .filter(number -> number > last && number <= last + NextVersion.MAX_STEP)
+        .max()
+        .orElse(-1);
+  }
+
+  /** Returns the existing marker if it covers the number, since a lower one must not replace it. */
+  private Update marker(long number) throws InterruptedException {
+    Key internal = PurgeMarker.keyFor(key);
+    Optional<Version> known = newest(internal, cluster.queryBeforeChange(internal, Duration.ZERO));
+    long version = known.map(Version::number).orElse(-1L);
+    // Nodes report only the hash of a content.
+    for (long n = version; n >= Math.max(number, version - MAX_RENEWALS); n--) {
+      Update candidate = new PurgeMarker(key, n).asUpdate(version);
+      if (known.equals(Optional.of(candidate.version()))) {
+        return candidate;
+      }
+    }
+    return new PurgeMarker(key, number).asUpdate(Math.max(number, version + 1));
+  }
+
+  /** Sends the marker as a query until each alive node has a final result, or the time is up. */
+  private void confirm(Update marker) throws InterruptedException {
+    Payload payload = Payload.of(ConfigMessage.withEffects(marker));
+    Set<String> open = cluster.alive();
+    Set<String> unused = cluster.recheckSerfOnly(open);
+    cluster.expect(cluster.of(key.product()));
+    ProgressWait wait = cluster.progress();
+    wait.restart();
+    while (true) {
+      ClusterQuery.Answers found =
+          cluster.query(
+              QueryRequest.builder(Publisher.nameOf(marker)).payload(payload),
+              open,
+              /* isForAll= */ false);
+      found
+          .busy()
+          .forEach((node, reason) -> results.put(node, new Result("silent", "busy: " + reason)));
+      found
+          .answers()
+          .forEach(
+              (node, answer) -> {
+                results.put(node, result(answer));
+                if (ResponseToken.PENDING.read(answer.text()).isEmpty()) {
+                  open.remove(node);
+                }
+              });
+      open.removeIf(cluster::isSerfOnly);
+      wait.done(cluster.alive().size() - open.size());
+      if (open.isEmpty() || wait.isOver(TIMEOUT)) {
+        break;
+      }
+      wait.pause(POLL_INTERVAL);
+    }
+    open.removeAll(results.keySet());
+    cluster
+        .explainMissingAnswers(open)
+        .forEach(
+            (node, reason) ->
+                results.put(
+                    node,
+                    reason.equals(ProductNodes.OLDER)
+                        ? Result.OLDER
+                        : new Result("silent", reason)));
+  }
+
+  private static Result result(Payload answer) {
+    String line = ProductNodes.firstLine(answer);
+    Optional<String> pending = ResponseToken.PENDING.read(answer.text());
+    if (pending.isPresent()) {
+      return new Result("pending", Progress.decode(pending.get()).text());
+    }
+    return switch (line) {
+      case Purges.ERASED -> Result.ERASED;
+      case ResponseToken.OK -> Result.OLDER;
+      default ->
+          new Result(
+              "error", ResponseToken.ERROR.read(line).orElse("unexpected response: " + line));
+    };
+  }
+
+  /** Adds the nodes that have failed or are missing, and those of the product that have left. */
+  private void addUnavailable() {
+    Catalog catalog = Catalog.of(client.members());
+    for (Node node : catalog.nodes()) {
+      List<String> products = NameRules.names(node.tags().getOrDefault("products", ""));
+      boolean isOfProduct =
+          node.products().contains(key.product()) || products.contains(ProductSubscription.ALL);
+      if (node.status() == MemberStatus.FAILED
+          || (node.status() != MemberStatus.ALIVE && isOfProduct)) {
+        String status = node.status().word();
+        results.putIfAbsent(node.name(), new Result(status, "Serf reports the node as " + status));
+      }
+    }
+    ClusterReport.knownNodes(invocation.settings())
+        .afterAbsence(cluster.self(), catalog, System.currentTimeMillis())
+        .nodes()
+        .forEach(
+            (node, known) -> {
+              if (!known.isListed() && known.status() != MemberStatus.LEFT) {
+                results.putIfAbsent(
+                    node, new Result("failed", "the node is missing from Serf's member list"));
+              }
+            });
+  }
+
+  private void report(long number) {
+    Rows rows = new Rows("node", "result", "reason");
+    results.forEach((node, result) -> rows.add(node, result.word(), result.reason()));
+    List<String> open =
+        results.keySet().stream().filter(node -> !Result.ERASED.equals(results.get(node))).toList();
+    boolean isComplete = open.isEmpty() && !results.isEmpty();
+    if (invocation.value(Rows.FORMAT)) {
+      invocation.printData(
+          JsonObject.builder()
+              .put("product", key.product())
+              .put("key", key.name())
+              .put("version", number)
+              .put("state", isComplete ? "purged" : "unconfirmed")
+              .put("nodes", rows.json())
+              .build()
+              .indented());
+    } else {
+      invocation.print(
+          "%s %s up to version %d"
+              .formatted(isComplete ? "purged" : "requested a purge of", key, number));
+      rows.printTable(invocation.out());
+    }
+    if (!isComplete) {
+      throw new FailedException(
+          "the erasure of %s was not confirmed by %s; correct the reported errors, then check again: %s --version=%d"
+              .formatted(
+                  key, open.isEmpty() ? "any node" : NodeReasons.names(open), command, number));
+    }
+  }
+}
