@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param size the length of the content in canonical form, in bytes; 0 for a deletion
  * @param order the order of the JSON fields; see {@link Update#order}
  * @param authorship who published the version, and why; only for display
+ * @param earlier the signatures that this content had before
  */
 public record Entry(
     Version version,
@@ -21,12 +22,25 @@ public record Entry(
     Optional<String> signature,
     int size,
     String order,
-    Authorship authorship) {
+    Authorship authorship,
+    EarlierSignatures earlier) {
   /** The prefix of the origin of versions that come from a configuration source. */
   public static final String STORE = "store: ";
 
   /** The origin of a version that was found in a value file without a history. */
   static final String FILE = "the file";
+
+  /** Creates an entry without earlier signatures. */
+  public Entry(
+      Version version,
+      String time,
+      String origin,
+      Optional<String> signature,
+      int size,
+      String order,
+      Authorship authorship) {
+    this(version, time, origin, signature, size, order, authorship, EarlierSignatures.NONE);
+  }
 
   /** Creates an entry for a content whose JSON fields are sorted by name. */
   public Entry(Version version, String time, String origin, Optional<String> signature, int size) {

@@ -166,7 +166,8 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
         signature.isEmpty() ? Optional.empty() : Optional.of(SignatureFormat.require(signature)),
         (int) size,
         text("order", object),
-        Authorship.of(object));
+        Authorship.of(object),
+        EarlierSignatures.of(object));
   }
 
   private static String text(String name, JsonObject object) {
@@ -230,7 +231,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
   KeyHistoryFile with(Entry newest, byte[] content, int history) {
     List<Entry> keptEntries = new ArrayList<>();
     List<byte[]> keptContents = new ArrayList<>();
-    keptEntries.add(newest);
+    keptEntries.add(EarlierSignatures.inherit(newest(), newest));
     keptContents.add(content);
     int bytes = 0;
     Entry last = newest();
@@ -297,6 +298,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       if (!entry.order().isEmpty()) {
         version.put("order", entry.order());
       }
+      entry.earlier().addTo(version);
       listed.add(entry.authorship().addTo(version).build());
     }
     JsonObject.Builder first =

@@ -266,6 +266,11 @@ public final class Replica {
     return store;
   }
 
+  /** Returns the policy that decides whose updates this node accepts. */
+  public Trust trust() {
+    return trust;
+  }
+
   /** Returns whether this node rejects updates without a signature. */
   public boolean requiresSignature() {
     return trust.requiresSignature();
