@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.WriteBatch;
 import java.nio.ByteBuffer;
@@ -30,7 +31,7 @@ import java.util.TreeMap;
  * <pre>shop/db 7 2026-11-25T08:30:00Z SIGNATURE</pre>
  */
 final class TombstoneArchive {
-  private static final int FILES = 64;
+  static final int FILES = 64;
   private static final int MAX_BYTES = 256 * 1024;
   private static final String UNSIGNED = "-";
 
@@ -85,7 +86,26 @@ final class TombstoneArchive {
   }
 
   private Path file(Key key) {
-    return folder.resolve(Integer.toString(Math.floorMod(key.toString().hashCode(), FILES)));
+    return folder.resolve(Integer.toString(bucket(key)));
+  }
+
+  /** Returns the number of the file for a key, which is less than {@link #FILES}. */
+  static int bucket(Key key) {
+    return Math.floorMod(key.toString().hashCode(), FILES);
+  }
+
+  /** Returns the tombstones in one file, the oldest first, without corrupt lines. */
+  List<Deletion> list(int bucket) {
+    List<Deletion> found = new ArrayList<>();
+    read(folder.resolve(Integer.toString(bucket)))
+        .forEach(
+            (key, line) -> {
+              String[] names = key.split("/", -1);
+              if (names.length == 2 && NameRules.isLegal(names[0]) && NameRules.isLegal(names[1])) {
+                parse(line).ifPresent(entry -> found.add(new Deletion(Key.parse(key), entry)));
+              }
+            });
+    return found;
   }
 
   /** Returns the lines of a file by key, the oldest first. */

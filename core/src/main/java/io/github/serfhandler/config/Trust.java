@@ -1,7 +1,5 @@
 package io.github.serfhandler.config;
 
-import java.security.GeneralSecurityException;
-import java.security.Signature;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +82,7 @@ public final class Trust {
       throw new RejectedException(
           "not signed, and this node accepts only configuration signed by a trusted key");
     }
-    Optional<String> signer = signer(key, version, scope, signature);
+    Optional<String> signer = signer(key, version, scope, signature).map(PublicKey::name);
     if (signer.isEmpty()) {
       throw new RejectedException("not signed by a key that this node trusts");
     }
@@ -103,7 +101,27 @@ public final class Trust {
     return signer(key, version, "", signature).isPresent();
   }
 
-  private Optional<String> signer(
+  /** Returns whether {@link #check} succeeds. */
+  public boolean accepts(Key key, Version version, Optional<String> signature) {
+    try {
+      Optional<String> unused = check(key, version, signature);
+      return true;
+    } catch (RejectedException e) {
+      return false;
+    }
+  }
+
+  /** Returns the trusted keys; empty if all updates are accepted. */
+  public List<PublicKey> keys() {
+    return keys;
+  }
+
+  /** Returns the trusted key that has signed a version for any cluster. */
+  public Optional<PublicKey> signer(Key key, Version version, Optional<String> signature) {
+    return signer(key, version, "", signature);
+  }
+
+  private Optional<PublicKey> signer(
       Key key, Version version, String scope, Optional<String> signature) {
     if (signature.isEmpty() || !SignatureFormat.isValid(signature.get())) {
       return Optional.empty();
@@ -111,22 +129,11 @@ public final class Trust {
     String text = signature.get();
     byte[] signed = SignatureFormat.signedBytes(SignatureFormat.cluster(text), key, version, scope);
     for (PublicKey trusted : keys) {
-      if (verifies(trusted, signed, SignatureFormat.signature(text))) {
-        return Optional.of(trusted.name());
+      if (trusted.verifies(signed, SignatureFormat.signature(text))) {
+        return Optional.of(trusted);
       }
     }
     return Optional.empty();
-  }
-
-  private static boolean verifies(PublicKey trusted, byte[] signed, byte[] signature) {
-    try {
-      Signature verifier = Signature.getInstance("Ed25519");
-      verifier.initVerify(trusted.key());
-      verifier.update(signed);
-      return verifier.verify(signature);
-    } catch (GeneralSecurityException e) {
-      return false; // Not a point on the curve, or a number beyond the group's order.
-    }
   }
 
   @Override

@@ -7,18 +7,24 @@ import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.validation.UnusableKeys;
+import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.sync.ConfigSync;
 import io.github.serfhandler.config.sync.PeerException;
+import io.github.serfhandler.config.sync.SignatureExchange;
 import io.github.serfhandler.config.sync.SyncSettings;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.service.registry.LocalServices;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -50,6 +56,25 @@ final class ConfigModule implements AgentModule {
     boolean isSynchronized =
         settings.value(SettingsTable.CONFIG_SYNC) && receivesConfiguration(proxy, Context::warn);
     sync = isSynchronized ? Optional.of(openSync(peers)) : Optional.empty();
+    sync.ifPresent(
+        running ->
+            Factories.peerSecret(settings)
+                .ifPresent(
+                    secret ->
+                        running.route(
+                            SignatureExchange.PATH,
+                            SignatureExchange.MAX_REQUEST_BYTES,
+                            SignatureExchange.route(
+                                secret, replica, ownPublicKey(), running::knowsProducts))));
+  }
+
+  /** Returns the trusted key with which this daemon signs, if any. */
+  private Optional<PublicKey> ownPublicKey() {
+    try {
+      return Factories.signingKey(settings).flatMap(key -> key.publicKeyIn(replica.trust()));
+    } catch (SettingsException | StoreException e) {
+      return Optional.empty(); // The key may be meant only for users who publish.
+    }
   }
 
   private ConfigSync openSync(PeerMessages peers) {
@@ -82,6 +107,8 @@ final class ConfigModule implements AgentModule {
 
   @Override
   public void register(Registry registry) {
+    List<Problem> invalidKeys = UnusableKeys.tolerate(settings, context.store(), Context::warn);
+    registry.report(Duration.ZERO, () -> invalidKeys);
     sync.ifPresent(
         running -> {
           LocalServices services = context.state().services();

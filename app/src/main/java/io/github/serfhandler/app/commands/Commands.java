@@ -75,6 +75,7 @@ public final class Commands implements CommandTable {
           "config export",
           "config import",
           "config keygen",
+          "config resign",
           "watch etcd",
           "watch dir",
           "watch store",

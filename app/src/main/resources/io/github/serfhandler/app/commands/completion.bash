@@ -33,29 +33,29 @@ _serf_handler() {
 |init|join|;--trust=;
 |init|join|;--docker;
 |init|join|remove|;--dry-run;
-|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
+|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|config resign|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
 ||help|;join;
 |join|;--token-file=;FILE
 |join|;--ephemeral;
 |join|;--no-ephemeral;
-|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;
-|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth=;
-|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth-file=;FILE
-|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-agent-uid=;
-|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-timeout=;
-|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
-|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth=;
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth-file=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-agent-uid=;
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-timeout=;
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|config resign|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|config resign|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
 ||help|;invite;
 |invite|;--ttl=;
 |invite|;--host=;
-|invite|rotate-keys|agent|doctor|;--keyring-file=;FILE
+|invite|rotate-keys|agent|config resign|doctor|;--keyring-file=;FILE
 ||help|;leave;
 |leave|;--yes;
 |leave|;--at-shutdown;
 ||help|;remove;
 |remove|;--failed;
 |remove|;--force;
-|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config resign|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 |remove|;;NAMES
 ||help|;rotate-keys;
 ||help|;prepare-serf;
@@ -95,15 +95,15 @@ _serf_handler() {
 |agent|watch etcd|watch dir|watch store|doctor|;--config-sync-max=;
 |agent|event|config get|config list|config history|config diff|config restore|config export|watch etcd|watch dir|watch store|doctor|;--config-history=;
 |agent|event|config get|config list|config history|config diff|config restore|config export|watch etcd|watch dir|watch store|doctor|;--config-mode=;
-|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--trusted=;
-|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--config-fleet=;
-|agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--signing-key=;FILE
+|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|doctor|;--trusted=;
+|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|doctor|;--config-fleet=;
+|agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|doctor|;--signing-key=;FILE
 |agent|doctor|;--config-rolling=;off required
 |agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--event-limit=;
 |agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--query-limit=;
 |agent|watch etcd|watch dir|watch store|doctor|;--peer-listen=;
-|agent|watch etcd|watch dir|watch store|doctor|;--peer-secret=;
-|agent|watch etcd|watch dir|watch store|doctor|;--peer-secret-file=;FILE
+|agent|config resign|watch etcd|watch dir|watch store|doctor|;--peer-secret=;
+|agent|config resign|watch etcd|watch dir|watch store|doctor|;--peer-secret-file=;FILE
 |agent|why|ui|doctor|;--api-listen=;
 |agent|why|doctor|;--api-socket=;
 |agent|doctor|;--api-allow=;
@@ -215,6 +215,8 @@ _serf_handler() {
 |config|help config|;keygen;
 |config keygen|;--out=;FILE
 |config keygen|;--peer;
+|config|help config|;resign;
+|config resign|;--dry-run;
 ||help|;watch;
 |watch|help watch|;etcd;
 |watch|help watch|;dir;

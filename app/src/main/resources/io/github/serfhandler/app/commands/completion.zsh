@@ -30,7 +30,7 @@ _serf-handler() {
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
   [[ $command == ('init'|'join'|'remove') ]] &&
     flags+=('*--dry-run[show the changes without making them]')
-  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('join:adds this machine to a cluster')
@@ -40,19 +40,19 @@ _serf-handler() {
     flags+=('*--ephemeral[for a machine that is replaced instead of repaired]')
   [[ $command == ('join') ]] &&
     flags+=('*--no-ephemeral[make an ephemeral node permanent]')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-addr=[RPC address of the local Serf agent (default 127.0.0.1\:7373) \[SERF_RPC_ADDR\]]:HOST\:PORT:()')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-auth=[RPC key of the Serf agent; prefer --rpc-auth-file \[SERF_RPC_AUTH\]]:KEY:()')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-auth-file=[file containing the RPC key of the Serf agent]:FILE:_files')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it runs as neither root nor the current user]:N:()')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-timeout=[timeout for connections and requests to the Serf agent (default 10s)]:DURATION:()')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--config=[YAML settings file]:FILE:_files')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
   [[ $command == (''|'help') ]] &&
     choices+=('invite:prints the command with which another machine joins')
@@ -60,7 +60,7 @@ _serf-handler() {
     flags+=('*--ttl=[how long the token is valid (default 24h)]:DURATION:()')
   [[ $command == ('invite') ]] &&
     flags+=('*--host=[DNS name of members or of their load balancer; may be repeated]:NAME\[\:PORT\]:()')
-  [[ $command == ('invite'|'rotate-keys'|'agent'|'doctor') ]] &&
+  [[ $command == ('invite'|'rotate-keys'|'agent'|'config resign'|'doctor') ]] &&
     flags+=('*--keyring-file=[keyring of the Serf agent; written by init and join]:FILE:_files')
   [[ $command == (''|'help') ]] &&
     choices+=('leave:drains this machine and takes it out of the cluster')
@@ -74,7 +74,7 @@ _serf-handler() {
     flags+=('*--failed[remove all failed nodes]')
   [[ $command == ('remove') ]] &&
     flags+=('*--force[remove the nodes even if they may only be cut off]')
-  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
   [[ $command == ('remove') ]] &&
     flags+=('*:\[NODE\] ...:_serf_handler_names')
@@ -154,11 +154,11 @@ _serf-handler() {
     flags+=('*--config-history=[number of earlier versions to keep per key (default 10)]:N:()')
   [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'config export'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-mode=[permissions of new PRODUCT/KEY.json configuration files (default 0600)]:MODE:()')
-  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--trusted=[public key of a trusted publisher; may be repeated]:NAME\:KEY:()')
-  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-fleet=[cluster name; updates signed for another cluster are rejected]:NAME:()')
-  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--signing-key=[file containing the private key for signing published configuration]:FILE:_files')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--config-rolling=[whether config publish requires --rolling for this node'\''s products (default off)]:off|required:(off required)')
@@ -168,9 +168,9 @@ _serf-handler() {
     flags+=('*--query-limit=[maximum size of a Serf query in bytes (default 1024)]:N:()')
   [[ $command == ('agent'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--peer-listen=[listen address of the peer port, where other nodes fetch large values]:HOST\:PORT:()')
-  [[ $command == ('agent'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--peer-secret=[shared secret of the peer port; prefer --peer-secret-file]:KEY:()')
-  [[ $command == ('agent'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'config resign'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--peer-secret-file=[file containing the shared secret of the peer port]:FILE:_files')
   [[ $command == ('agent'|'why'|'ui'|'doctor') ]] &&
     flags+=('*--api-listen=[listen address of the Consul-compatible HTTP API]:HOST\:PORT:()')
@@ -394,6 +394,10 @@ _serf-handler() {
     flags+=('*--out=[output file (default\: NAME.key or peer.secret)]:FILE:_files')
   [[ $command == ('config keygen') ]] &&
     flags+=('*--peer[generate a peer secret (peer.secret_file) instead of a signing key]')
+  [[ $command == ('config'|'help config') ]] &&
+    choices+=('resign:signs all keys again, to rotate a signing key')
+  [[ $command == ('config resign') ]] &&
+    flags+=('*--dry-run[only list the signatures, and the nodes that are not ready]')
   [[ $command == (''|'help') ]] &&
     choices+=('watch:syncs configuration from etcd, a directory or a custom source')
   [[ $command == ('watch'|'help watch') ]] &&

@@ -16,6 +16,7 @@ import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
+import java.util.Optional;
 
 /**
  * An Ed25519 private key that signs updates. Immutable. Its text is a secret:
@@ -105,6 +106,17 @@ public final class SigningKey {
    */
   public SigningKey withoutCluster() {
     return new SigningKey(name, key, SignatureFormat.NO_CLUSTER);
+  }
+
+  /** Returns the trusted public key that belongs to this key; empty if it is not trusted. */
+  public Optional<PublicKey> publicKeyIn(Trust trust) {
+    Update probe = sign(Update.ofDeletion(new Key("probe", "probe"), 0));
+    return trust.signer(probe.key(), probe.version(), probe.signature());
+  }
+
+  /** Returns the signature for a published version, whose content is not needed. */
+  public String signVersion(Key configKey, Version version) {
+    return sign(configKey, version, "");
   }
 
   /** Returns the update with a signature of this key. */

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
@@ -16,7 +17,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,6 +38,7 @@ final class ConfigProblems {
   /** Maximum number of damaged files that are read to report the cause. */
   private static final int MAX_REASONS = 20;
 
+  private static final long VERIFY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final int MAX_UNSENT = 1000;
   private static final long UNTRUSTED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -80,6 +84,12 @@ final class ConfigProblems {
   /** Why a version cannot be sent to the nodes that lack it, by key. */
   private final Map<Key, String> unsent = new ConcurrentHashMap<>();
 
+  /** The stored versions whose signature {@link #verifySignatures} has yet to verify. */
+  private final Map<Key, Entry> unverified = new LinkedHashMap<>();
+
+  /** The keys whose stored signature this node no longer accepts. */
+  private final Set<Key> retired = ConcurrentHashMap.newKeySet();
+
   private final LongSupplier nanoTime;
 
   @GuardedBy("this")
@@ -114,6 +124,35 @@ final class ConfigProblems {
       files.remove(key);
     } else {
       files.put(key, fault(key, drift));
+    }
+  }
+
+  /**
+   * Schedules the verification of a stored signature.
+   *
+   * @param isInitial whether the version was stored earlier, possibly with other trusted keys; all
+   *     other versions were verified when they arrived
+   */
+  void stored(Key key, Optional<Entry> newest, boolean isInitial) {
+    if (newest.flatMap(Entry::signature).isEmpty() || !replica.requiresSignature()) {
+      unverified.remove(key);
+      retired.remove(key);
+    } else if (isInitial || retired.contains(key) || unverified.containsKey(key)) {
+      unverified.put(key, newest.orElseThrow());
+    }
+  }
+
+  /** Verifies some scheduled signatures. Thousands at once would delay anti-entropy. */
+  void verifySignatures() {
+    long start = nanoTime.getAsLong();
+    while (!unverified.isEmpty() && nanoTime.getAsLong() - start < VERIFY_NANOS) {
+      Key key = unverified.keySet().iterator().next();
+      Entry entry = Objects.requireNonNull(unverified.remove(key));
+      if (replica.trust().hasSigned(key, entry.version(), entry.signature())) {
+        retired.remove(key);
+      } else {
+        retired.add(key);
+      }
     }
   }
 
@@ -241,6 +280,15 @@ final class ConfigProblems {
                             "the configuration of " + product + " may be incomplete")
                         .because(reason)
                         .naming(product)));
+    Set<Key> untrusted = new TreeSet<>(retired);
+    if (!untrusted.isEmpty()) {
+      found.add(
+          Problem.warning(
+                  ProblemCode.SIGNATURE_UNTRUSTED,
+                  "no trusted key has signed " + Names.of(untrusted))
+              .because("the signing key is no longer trusted, so new nodes reject these versions")
+              .fix("serf-handler config resign --signing-key=FILE --trusted=OLD --trusted=NEW"));
+    }
     distrusted().ifPresent(found::add);
     String port = peerPort.get();
     if (!port.isEmpty()) {
@@ -294,7 +342,7 @@ final class ConfigProblems {
                         "a version of " + one.getKey() + " is not trusted")
                     .because(one.getValue().reason())
                     .fix(
-                        "publish it again with a trusted key, or compare config.trusted on this node and the other nodes")
+                        "compare config.trusted on the nodes, and list the signers: serf-handler config resign --dry-run")
                     .naming(one.getKey().toString()));
   }
 

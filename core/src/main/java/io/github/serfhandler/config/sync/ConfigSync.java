@@ -116,6 +116,7 @@ public final class ConfigSync
   private final AtomicInteger digestBytes = new AtomicInteger();
 
   private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile boolean knowsProducts;
   private volatile boolean closing;
   private volatile boolean refreshNow = true;
   private volatile boolean isSerfAvailable;
@@ -206,6 +207,11 @@ public final class ConfigSync
     if (server != null) {
       server.route(path, maxBytes, route);
     }
+  }
+
+  /** Returns whether the first discovery pass has set {@link Replica#shared}. */
+  public boolean knowsProducts() {
+    return knowsProducts;
   }
 
   /** Returns the Serf tag that announces the peer port; empty if this process serves none. */
@@ -402,6 +408,7 @@ public final class ConfigSync
     antiEntropy.clusterSize(nodes);
     snapshot = current;
     subscribe(now);
+    knowsProducts = true;
     if (healed) {
       if (refreshNow) { // Otherwise the first digest would report an empty directory.
         refreshAll(now);
@@ -436,6 +443,7 @@ public final class ConfigSync
       apply(change, !readBefore.contains(change.key().product()), now);
     }
     refreshed.rewritten().forEach(this::rewritten);
+    faults.verifySignatures();
     Set<String> found = Set.copyOf(refreshed.problems());
     for (String problem : found) {
       log.log(loggedProblems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
@@ -543,6 +551,7 @@ public final class ConfigSync
       }
     }
     Optional<Drift> drift = change.now().flatMap(KeyState::drift);
+    faults.stored(change.key(), change.now().flatMap(KeyState::newest), isInitial);
     faults.changed(change.key(), change.now());
     Optional<Drift> earlier = change.before().flatMap(KeyState::drift);
     boolean wasStaged = earlier.equals(Optional.of(Drift.TRYING)) && drift.isEmpty();

@@ -373,7 +373,8 @@ public final class PeerFetcher implements AutoCloseable {
       Optional<Entry> mine =
           Optional.ofNullable(index.keys(product).get(key.name())).flatMap(KeyState::newest);
       if ((mine.isPresent() && !key.replaces(mine.get()))
-          || isRejected(product + "/" + key.name(), key.revision())) {
+          || isRejected(product + "/" + key.name(), key.revision())
+          || isRejected(product + "/" + key.name() + " from " + peer.name(), key.revision())) {
         continue;
       }
       if (batch.size() == BATCH_KEYS || (bytes > 0 && bytes + key.size() > BATCH_BYTES)) {
@@ -398,7 +399,10 @@ public final class PeerFetcher implements AutoCloseable {
         Update update = each.getKey();
         UpdateResult result = each.getValue();
         if (result.result() == UpdateResult.Result.REJECTED) {
-          reject(update.key().toString(), update.version());
+          // After a rotation, another peer may have a trusted signature for the same version.
+          boolean isTrusted =
+              replica.trust().accepts(update.key(), update.version(), update.signature());
+          reject(update.key() + (isTrusted ? "" : " from " + peer.name()), update.version());
         }
         if (result.isError() && problems++ < MAX_LOGGED) {
           log.log(

@@ -1,5 +1,6 @@
 package io.github.serfhandler.source.watch;
 
+import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -269,7 +270,9 @@ final class SourceComparison {
     boolean isEqual = stored.filter(value::matches).isPresent();
     // If the nodes would reject the stored signature now, publish the value again for nodes that
     // join later.
-    if (isEqual && (settings.key().isEmpty() || replica.isAccepted(key))) {
+    if (isEqual
+        && (settings.key().isEmpty()
+            || (replica.isAccepted(key) && !hasNewKey(key, stored.orElseThrow(), content)))) {
       return new Decision(Outcome.UNCHANGED, Optional.of(value), Optional.empty(), "", hints);
     }
     notes.forEach(note -> hints.add(key + ": " + note));
@@ -319,6 +322,21 @@ final class SourceComparison {
         "%s replaces %s, which did not come from this source: it was published manually or from another source, or the source was rebuilt"
             .formatted(update, newest.get()),
         hints);
+  }
+
+  /**
+   * Returns whether this watcher has published an entry, but with another signing key. The versions
+   * of other watchers and keys in a rolling update are left alone, because a new version could
+   * supersede a change that this source has not seen yet.
+   */
+  private boolean hasNewKey(Key key, Entry stored, Optional<JsonObject> content) {
+    return (stored.origin() + ",").startsWith(Entry.STORE + source.name() + ",")
+        && stored.signature().isPresent()
+        && EarlierSignatures.isNewSigner(
+            stored,
+            Update.of(key, stored.version().number(), content),
+            settings.key().orElseThrow()::sign)
+        && replica.store().staged(key).isEmpty();
   }
 
   /**

@@ -33,10 +33,14 @@ final class PeerNode {
   final RecordingLog log = new RecordingLog();
 
   PeerNode(Path directory, UpdateValidator validator) {
+    this(directory, validator, Trust.EVERYONE);
+  }
+
+  PeerNode(Path directory, UpdateValidator validator, Trust trust) {
     Clock clock = Clock.systemUTC();
     FileStore files = new FileStore(clock, notice -> {});
     ConfigStore store = new ConfigStore(directory, files, clock, 1, notice -> {});
-    replica = new Replica(store, Trust.EVERYONE, validator);
+    replica = new Replica(store, trust, validator);
     index = new ConfigIndex(store, clock);
   }
 

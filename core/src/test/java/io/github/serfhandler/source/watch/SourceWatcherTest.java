@@ -5,13 +5,16 @@ import static io.github.serfhandler.problem.Problem.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.groups.Tuple.tuple;
 
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.DeletePolicy;
@@ -23,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -1163,5 +1167,36 @@ class SourceWatcherTest {
       assertThat(node.sent).doesNotContain(new Key("shop", "b"));
       assertThat(node.warnings()).filteredOn(line -> line.contains("more than 1 keys")).hasSize(1);
     }
+  }
+
+  @Test
+  void signsItsOwnVersionsOnceWithANewKeyAndLeavesThoseOfOthers() throws Exception {
+    SigningKey.Pair old = SigningKey.generate("old");
+    SigningKey.Pair next = SigningKey.generate("new");
+    Trust both = Trust.of(List.of(old.publicKey(), next.publicKey()));
+    long own = store.put("shop/db", "{}").revision();
+    long other = store.put("shop/other", "{}").revision();
+    List<Long> versions = new ArrayList<>();
+    for (SigningKey.Pair pair : List.of(old, next, old, next)) {
+      try (WatchingNode node =
+          new WatchingNode(
+              directory,
+              store,
+              DeletePolicy.OFF,
+              UpdateValidator.ACCEPT_ALL,
+              Optional.of(pair),
+              Optional.empty(),
+              both)) {
+        var unused =
+            node.replica.apply(
+                SigningKey.parse(old.text())
+                    .sign(Update.of(Key.parse("shop/other"), other, JsonObject.EMPTY)),
+                Entry.STORE + "event");
+        node.list();
+        versions.add(node.version("shop/db"));
+        assertThat(node.version("shop/other")).isEqualTo(other);
+      }
+    }
+    assertThat(versions).containsExactly(own, own + 1, own + 1, own + 1);
   }
 }

@@ -87,11 +87,29 @@ final class WatchingNode implements AutoCloseable {
       UpdateValidator rules,
       Optional<SigningKey.Pair> signer,
       Optional<RolloutCoordinator.Host> host) {
+    this(
+        directory,
+        source,
+        deletes,
+        rules,
+        signer,
+        host,
+        Trust.of(signer.stream().map(SigningKey.Pair::publicKey).toList()));
+  }
+
+  WatchingNode(
+      Path directory,
+      ConfigSource source,
+      DeletePolicy deletes,
+      UpdateValidator rules,
+      Optional<SigningKey.Pair> signer,
+      Optional<RolloutCoordinator.Host> host,
+      Trust trust) {
     FileStore files = new FileStore(Clock.systemUTC(), lines::add);
     ConfigStore store = new ConfigStore(directory, files, clock, 2, lines::add);
-    Trust trust = Trust.of(signer.stream().map(SigningKey.Pair::publicKey).toList());
     replica = new Replica(store, trust, rules);
-    Optional<SigningKey> key = signer.map(pair -> SigningKey.parse(pair.text()));
+    Optional<SigningKey> key =
+        signer.map(pair -> SigningKey.parse(pair.text()).forCluster("cluster1"));
     rollouts =
         host.map(
             leader ->

@@ -47,6 +47,7 @@ public final class ConfigCommands {
       case "config import" -> ImportCommand.command();
       case "config status" -> StatusCommand.command();
       case "config keygen" -> KeygenCommand.command();
+      case "config resign" -> ResignCommand.command();
       default -> null;
     };
   }

@@ -129,7 +129,10 @@ record NodeChange(
                 policy.clusterName()));
     if (node.setup().filter(earlier -> !earlier.signing().equals(setup.signing())).isPresent()) {
       options.progress(
-          "Other members and earlier tokens are unchanged. Run serf-handler join with the same --trust on each member, replace the tokens, and publish each value again.");
+          "Other members and earlier tokens are unchanged. Run serf-handler join with the same --trust on each member, replace the tokens, and "
+              + (node.setup().flatMap(NodeSetup::signing).isPresent()
+                  ? "check the signatures with: serf-handler config resign --dry-run"
+                  : "publish each value again."));
     }
   }
 }

@@ -132,7 +132,8 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
    */
   Optional<SigningPolicy> signing(
       long clusterId, Optional<SigningPolicy> offered, Settings settings) {
-    Optional<SigningPolicy> kept = currentSigning(settings).or(() -> offered);
+    Optional<SigningPolicy> kept =
+        currentSigning(settings).or(() -> offered.map(this::withoutUnusableKeys));
     String clusterName =
         kept.map(SigningPolicy::clusterName)
             .or(() -> settings.get(SettingsTable.CONFIG_FLEET))
@@ -166,13 +167,35 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     if (keys.size() > SigningPolicy.MAX_KEYS) {
       throw new UsageException("--trust: give at most %d keys".formatted(SigningPolicy.MAX_KEYS));
     }
+    SigningPolicy policy;
     try {
-      return SigningPolicy.parse(String.join(",", keys), clusterName);
+      policy = SigningPolicy.parse(String.join(",", keys), clusterName);
     } catch (IllegalArgumentException e) {
       // The value is not quoted, because it may be the private key.
       throw new UsageException(
           "--trust: the value is not a public key; give the line NAME:KEY that serf-handler config keygen printed, not the private key or its file");
     }
+    for (PublicKey key : policy.keys()) {
+      if (!key.isUsable()) {
+        throw new UsageException("--trust: " + key.unusableMessage());
+      }
+    }
+    return policy;
+  }
+
+  /** Filters the keys of a token. A stored token must keep working if it also has a usable key. */
+  private SigningPolicy withoutUnusableKeys(SigningPolicy offered) {
+    List<PublicKey> usable = offered.keys().stream().filter(PublicKey::isUsable).toList();
+    for (PublicKey key : offered.keys()) {
+      if (!usable.contains(key)) {
+        String message = "in the token, " + key.unusableMessage() + ", and pass it to --trust";
+        if (usable.isEmpty() && invocation.given(TRUST).isEmpty()) {
+          throw new UsageException(message);
+        }
+        invocation.warn(message);
+      }
+    }
+    return usable.isEmpty() ? offered : new SigningPolicy(usable, offered.clusterName());
   }
 
   /** Returns the choices for the summary, such as {@code shop (zone fra) (ephemeral)}. */

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.setup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.Command;
@@ -140,5 +141,17 @@ class SetupOptionsTest {
             .with(SettingsTable.CONFIG_TRUSTED, NEW.keys(), dropIn)
             .with(SettingsTable.CONFIG_FLEET, NEW.clusterName(), dropIn);
     assertThat(signing(Optional.empty())).contains(NEW);
+  }
+
+  @Test
+  void anUnusableKeyIsNeverInstalled() {
+    String bad = "bad:" + "A".repeat(43);
+    assertThatThrownBy(() -> signing(Optional.empty(), TRUST_NEW, "--trust=" + bad))
+        .hasMessageContaining("bad is not a valid");
+    Optional<SigningPolicy> token = Optional.of(SigningPolicy.parse(bad, "new"));
+    assertThatThrownBy(() -> signing(token)).hasMessageContaining("in the token");
+    assertThat(signing(token, TRUST_NEW)).contains(NEW);
+    assertThat(signing(Optional.of(SigningPolicy.parse(bad + "," + NEW.keysText(), "new"))))
+        .contains(NEW);
   }
 }
