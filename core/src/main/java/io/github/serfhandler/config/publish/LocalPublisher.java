@@ -1,5 +1,6 @@
 package io.github.serfhandler.config.publish;
 
+import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -70,13 +71,18 @@ public final class LocalPublisher {
     }
     long next = newest.map(version -> version.number() + 1).orElse(1L);
     Update update = Update.of(key, next, content);
-    if (isDurable
-        && known.isPresent()
-        && known.get().hasContentOf(update)
-        && replica.isAccepted(key)) {
+    boolean isSame =
+        isDurable
+            && known.isPresent()
+            && known.get().hasContentOf(update)
+            && replica.isAccepted(key);
+    // A new version would supersede a staged one, which a new signature does not justify.
+    if (isSame
+        && (!EarlierSignatures.isNewSigner(known.orElseThrow(), update, signer)
+            || replica.store().staged(key).isPresent())) {
       return true; // Nothing to change.
     }
-    if (replica.requiresRollout(key)) {
+    if (!isSame && replica.requiresRollout(key)) {
       throw new RejectedException(
           "changes to %s require a rolling update (config.rolling); run: serf-handler config %s"
               .formatted(

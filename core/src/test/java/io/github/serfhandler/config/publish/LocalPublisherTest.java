@@ -152,4 +152,17 @@ class LocalPublisherTest {
     assertThat(publish("{\"a\": 1}")).isTrue();
     assertThat(replica.newest(DB).orElseThrow().signature()).isPresent();
   }
+
+  @Test
+  void eachKeySignsAnUnchangedValueOnce() throws Exception {
+    List<SigningKey.Pair> pairs =
+        List.of(SigningKey.generate("a"), SigningKey.generate("b"), SigningKey.generate("c"));
+    replica = replica(Trust.of(pairs.stream().map(SigningKey.Pair::publicKey).toList()));
+    for (int i = 0; i < 9; i++) {
+      publisher =
+          publisher(replica, SigningKey.parse(pairs.get(i % 3).text()).withoutCluster()::sign);
+      assertThat(publish("{}")).isTrue();
+      assertThat(replica.newest(DB).orElseThrow().version().number()).isEqualTo(Math.min(i + 1, 3));
+    }
+  }
 }
