@@ -14,11 +14,14 @@ import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.EarlierSignatures;
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.FreeText;
@@ -321,17 +324,22 @@ public final class Publication {
               .formatted(key, key.product()));
     }
     Optional<Version> newest = next.newest();
-    if (number.isEmpty()
-        && newest.isPresent()
-        && (imported == null || !imported.isNewerThan(newest.get()))
-        && newest.get().equals(Update.of(key, newest.get().number(), content).version())
-        && isEverywhere(Update.of(key, newest.get().number(), content), answers)) {
-      return new Plan(Update.of(key, newest.get().number(), content), true, answers);
+    boolean isSame =
+        number.isEmpty()
+            && newest.isPresent()
+            && (imported == null || !imported.isNewerThan(newest.get()))
+            && newest.get().equals(Update.of(key, newest.get().number(), content).version())
+            && isEverywhere(Update.of(key, newest.get().number(), content), answers);
+    if (isSame) {
+      Update same = Update.of(key, newest.orElseThrow().number(), content);
+      if (!hasNewKey(same, answers)) {
+        return new Plan(same, true, answers);
+      }
     }
     if (imported != null && !invocation.value(FORCE)) {
       newest.ifPresent(imported::checkReplaces);
     }
-    if (!invocation.value(RollingPublication.ROLLING)) {
+    if (!isSame && !invocation.value(RollingPublication.ROLLING)) {
       checkRollingNotRequired(key, content.isEmpty(), answers);
     }
     long version =
@@ -442,6 +450,28 @@ public final class Publication {
   private boolean isSignedForCluster(Optional<String> signature, ProductNodes.Answers answers) {
     return signature.isPresent()
         && signature.flatMap(ClusterIdentity::ofSignature).equals(cluster.identity(answers));
+  }
+
+  /** Returns whether an unchanged value must be signed again; see {@link EarlierSignatures}. */
+  private boolean hasNewKey(Update same, ProductNodes.Answers answers) throws InterruptedException {
+    SigningKey signer = cluster.signer(answers).orElse(null);
+    if (signer == null) {
+      return false;
+    }
+    Optional<String> own = signer.sign(same).signature();
+    if (answers.statuses().values().stream()
+        .allMatch(status -> status.key().flatMap(KeyStatus::signature).equals(own))) {
+      return false;
+    }
+    Optional<Entry> stored =
+        local.store().entry(same.key()).filter(entry -> entry.version().equals(same.version()));
+    if (stored.isEmpty() || EarlierSignatures.isNewSigner(stored.get(), same, signer::sign)) {
+      return true;
+    }
+    invocation.warn(
+        "%s keeps the signature of another trusted key, which has replaced that of this key; to sign it again, run: serf-handler config resign"
+            .formatted(same.key()));
+    return false;
   }
 
   private void warnIfFromSource(Key key, ProductNodes.Answers answers) {
