@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.commands.config.input.InputFile;
 import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.validation.UnusableKeys;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
@@ -43,7 +44,13 @@ public final class PublishCommands {
 
   /** Creates a command with the options and settings needed for publishing. */
   public static Command command(String name, String summary, Command.Work work) {
-    return new Command(name, summary, work)
+    return new Command(
+            name,
+            summary,
+            invocation -> {
+              UnusableKeys.rejectOption(invocation.settings());
+              return work.run(invocation);
+            })
         .options(Publication.OPTIONS.toArray(new Setting<?>[0]))
         .settings(
             "rpc conf_dir products config.trusted config.fleet config.signing_key_file"
