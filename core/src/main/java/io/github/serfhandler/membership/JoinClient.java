@@ -49,6 +49,8 @@ import java.util.stream.Stream;
  *     {"public_key":"…","keyring":"…","member":{…},"namesake":{…}}    see EphemeralKey
  * {"name":"web2","public_key":"…","lookup":true}
  *     {"namesake":{…}}                         earlier releases respond as above
+ * {"name":"","public_key":"…","lookup":true}
+ *     {"member":{…}}                           earlier releases may omit the member
  * {"probe":{"address":"10.0.0.2","port":7946,"peer_port":7947}}
  *     {"blocked":["7946/udp"]}
  * {"services_of":"web2"}
@@ -221,6 +223,43 @@ public final class JoinClient {
     }
   }
 
+  /**
+   * Returns the gossip ports of a few members behind the token's DNS names. Each address is asked
+   * for its member, because it may be a load balancer.
+   *
+   * @param gossipPort the port to assume at an address that does not name its member
+   */
+  public List<InetSocketAddress> findMembers(int gossipPort) throws InterruptedException {
+    List<InetSocketAddress> all = resolveHosts(new ArrayList<>());
+    all.removeAll(
+        ConnectProbe.failures(
+                all.stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
+                PortCheck.TIMEOUT)
+            .keySet());
+    Collections.shuffle(all);
+    List<InetSocketAddress> found = new ArrayList<>();
+    for (InetSocketAddress peer : all.subList(0, Math.min(all.size(), JoinToken.MAX_MEMBERS))) {
+      try {
+        found.add(
+            send(
+                peer,
+                lookupRequest(""),
+                PortCheck.TIMEOUT,
+                response -> NameClaim.gossipPort(member(response.required("member")))));
+      } catch (JoinException e) {
+        found.add(new InetSocketAddress(peer.getAddress(), gossipPort));
+      }
+    }
+    return found;
+  }
+
+  private static JsonObject.Builder lookupRequest(String name) {
+    return JsonObject.builder()
+        .put("name", name)
+        .put("public_key", new EphemeralKey().publicKey())
+        .put("lookup", true);
+  }
+
   /** Asks further members for a namesake, because earlier releases do not tell each other. */
   private Optional<Member> lookUp(String name, List<InetSocketAddress> members)
       throws InterruptedException {
@@ -229,10 +268,7 @@ public final class JoinClient {
         Optional<Member> namesake =
             send(
                 member,
-                JsonObject.builder()
-                    .put("name", name)
-                    .put("public_key", new EphemeralKey().publicKey())
-                    .put("lookup", true),
+                lookupRequest(name),
                 lookupTimeout.dividedBy(members.size()),
                 response -> response.member("namesake").map(JoinClient::member));
         if (namesake.isPresent()) {

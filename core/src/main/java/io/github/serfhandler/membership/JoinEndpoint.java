@@ -167,6 +167,9 @@ public final class JoinEndpoint {
       boolean isLookup = request.member("lookup").isPresent();
       JsonObject.Builder response =
           isLookup ? JsonObject.builder() : handOver(request, keys, current);
+      if (isLookup && name.isEmpty()) {
+        return response.put("member", json(current.self));
+      }
       current.all.stream()
           .filter(member -> member.name().equals(name))
           .findAny()

@@ -1,5 +1,6 @@
 package io.github.serfhandler.membership;
 
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -17,13 +18,17 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A node that is alone tries every two seconds. Other nodes back off, and the more so the larger
  * their cluster is, because one success is enough for all of them. The {@link IdentityGuard}
  * approves each join.
+ *
+ * <p>All known nodes may have been replaced while this machine was switched off. A node that is
+ * alone, or sees only ephemeral nodes, therefore also tries the DNS names of its join token.
  */
 public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private static final Duration FIRST_DELAY = Duration.ofSeconds(2);
@@ -64,6 +72,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
   private final Supplier<Keyring> keyring;
+  private final Supplier<List<JoinHost>> hosts;
   private final IdentityGuard guard;
   private final Logger log;
   private final WorkerThread worker = WorkerThread.shared();
@@ -74,6 +83,8 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   // Confined to the worker thread.
   private final Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
   private long due = System.nanoTime();
+  private final Backoff lookupBackoff = new Backoff(FIRST_DELAY, MAX_DELAY);
+  private long nextLookup = System.nanoTime() + FIRST_DELAY.toNanos();
   private int refusedClaims;
   private int moveChecks;
   private @Nullable InetSocketAddress movedTo;
@@ -84,16 +95,19 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
    *
    * @param known supplies the nodes, which must be updated before this listener is called
    * @param clients opens a new connection, because a join can block one for many seconds
+   * @param hosts supplies the DNS names of the token with which this machine joined
    */
   public Rejoiner(
       Supplier<KnownNodes> known,
       Supplier<SerfClient> clients,
       Supplier<Keyring> keyring,
+      Supplier<List<JoinHost>> hosts,
       IdentityGuard guard,
       Logger log) {
     this.known = known;
     this.clients = clients;
     this.keyring = keyring;
+    this.hosts = hosts;
     this.guard = guard;
     this.log = log;
   }
@@ -138,6 +152,14 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - System.nanoTime() <= 0) {
       checkMove(claim, current.alive);
     }
+    if (!mayJoin || !needsLookup(nodes, current.alive)) {
+      lookupBackoff.reset();
+      nextLookup = System.nanoTime() + FIRST_DELAY.toNanos(); // The known addresses come first.
+    } else if (nextLookup - System.nanoTime() <= 0) {
+      joinByName(claim, current.alive);
+      nextLookup =
+          System.nanoTime() + lookupBackoff.nextWithJitter().toNanos() * current.alive.size();
+    }
     if (!mayJoin || nodes.isComplete()) {
       return reset(FIRST_DELAY.toNanos());
     }
@@ -151,7 +173,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       boolean isWaiting =
           missing.isEmpty()
               ? isAlone
-              : !joinSome(missing, claim) && ++refusedClaims <= PROMPT_CLAIMS;
+              : !joinSome(missing.values(), claim) && ++refusedClaims <= PROMPT_CLAIMS;
       Duration delay =
           isWaiting
               ? FIRST_DELAY
@@ -159,6 +181,33 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       due = System.nanoTime() + delay.toNanos();
     }
     return Math.max(0, Math.min(FIRST_DELAY.toNanos(), due - System.nanoTime()));
+  }
+
+  static boolean needsLookup(KnownNodes known, List<Member> alive) {
+    // A machine that knows no node is still being checked by the join command.
+    return !known.nodes().isEmpty()
+        && (alive.size() == 1 || alive.stream().allMatch(Node::isEphemeral));
+  }
+
+  private void joinByName(NameClaim claim, List<Member> alive) throws InterruptedException {
+    List<JoinHost> names = hosts.get();
+    if (names.isEmpty()) {
+      return;
+    }
+    // The original token may have expired, but the gossip key is all that a new one needs.
+    Clock clock = Clock.systemUTC();
+    JoinToken token =
+        JoinToken.issue(
+            claim.keyring(),
+            /* clusterId= */ 0,
+            clock.instant().plus(JoinEndpoint.MAX_SKEW),
+            List.of(),
+            List.of());
+    Set<InetSocketAddress> found =
+        new HashSet<>(
+            new JoinClient(token.withHosts(names), clock).findMembers(claim.self().port()));
+    alive.forEach(member -> found.remove(NameClaim.gossipPort(member)));
+    boolean unused = joinSome(found, claim);
   }
 
   private long reset(long delay) {
@@ -196,9 +245,9 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   }
 
   /** Joins a few of the nodes; false if one of them lists this node's name at another address. */
-  private boolean joinSome(Map<String, InetSocketAddress> nodes, NameClaim claim)
+  private boolean joinSome(Collection<InetSocketAddress> nodes, NameClaim claim)
       throws InterruptedException {
-    List<InetSocketAddress> remaining = new ArrayList<>(nodes.values());
+    List<InetSocketAddress> remaining = new ArrayList<>(nodes);
     Collections.shuffle(remaining);
     for (int i = 0; i < MAX_JOINS && !remaining.isEmpty(); i++) {
       InetSocketAddress address = remaining.remove(0);

@@ -4,10 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.memberlist.RemoteMembers;
@@ -27,12 +33,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Moves and clones a node between real Serf agents, each of which has an address of its own. */
 class IdentityGuardIT {
@@ -109,6 +120,77 @@ class IdentityGuardIT {
   private boolean mayJoin(IdentityGuard guard, SerfNode node) throws Exception {
     return guard.review(claim(node), /* hasPeers= */ false, /* knowsOthers= */ true)
         && guard.admits(claim(node), listOf(member));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void rejoinsThroughTheTokensNameIfAllKnownNodesAreGone(boolean isBalancer) throws Exception {
+    KnownNodes before = KnownNodes.NONE.next("web", Catalog.of(listOf(member).alive()), false, 1);
+    original.kill();
+    member.kill();
+    original.restart();
+    SerfNode successor = newcomers.start(options("lb2"));
+    RecordingLog log = new RecordingLog();
+    JoinEndpoint endpoint =
+        new JoinEndpoint(
+            () -> KEYS,
+            (name, all) -> Optional.empty(),
+            (name, address, expiry) -> actions.add("admit"),
+            Clock.systemUTC(),
+            log);
+    // Without a member list the endpoint names no member, like an earlier release.
+    endpoint.members("lb2", isBalancer ? listOf(successor).alive() : List.of());
+    String host = isBalancer ? "localhost" : successor.host();
+    HttpServer peerPort = HttpServer.create(new InetSocketAddress(host, 0), 0);
+    peerPort.createContext(
+        JoinEndpoint.PATH,
+        exchange -> {
+          byte[] response =
+              Objects.requireNonNull(
+                  endpoint.respond(
+                      exchange.getRequestBody().readAllBytes(),
+                      exchange.getRemoteAddress().getAddress()));
+          exchange.sendResponseHeaders(200, response.length);
+          exchange.getResponseBody().write(response);
+          exchange.close();
+        });
+    peerPort.start();
+    Catalog alone = Catalog.of(listOf(original).alive());
+    KnownNodes known = before.next("web", alone, true, 2);
+    try (Rejoiner rejoiner =
+        new Rejoiner(
+            () -> known,
+            () -> SerfClient.open(SerfClientOptions.builder().address(original.rpc()).build()),
+            () -> KEYS,
+            () -> List.of(new JoinHost(host, peerPort.getAddress().getPort())),
+            boot("mac1"),
+            log)) {
+      rejoiner.read(new Snapshot("web", alone, View.EMPTY, Map.of()));
+      successor.awaitStatus(original, "alive");
+      assertThat(actions).isEmpty();
+    } finally {
+      peerPort.stop(0);
+    }
+  }
+
+  @Test
+  void usesTheTokensNameOnlyAfterTheFirstJoinAndWithoutAPermanentPeer() throws IOException {
+    List<Member> both = listOf(member).alive();
+    KnownNodes known = KnownNodes.NONE.next("web", Catalog.of(both), false, 1);
+    List<Member> ephemeral =
+        both.stream()
+            .map(
+                one ->
+                    new Member(
+                        one.name(),
+                        one.addr(),
+                        one.port(),
+                        Map.of("ephemeral", "true"),
+                        one.status()))
+            .toList();
+    assertThat(Rejoiner.needsLookup(known, ephemeral)).isTrue();
+    assertThat(Rejoiner.needsLookup(known, both)).isFalse();
+    assertThat(Rejoiner.needsLookup(KnownNodes.NONE, both.subList(0, 1))).isFalse();
   }
 
   @Test

@@ -80,7 +80,13 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
         new IdentityGuard(context.stateFile(NodeIdentity.FILE), this, Clock.systemUTC());
     Rejoiner rejoiner =
         new Rejoiner(
-            context.state().cluster()::known, this::newClient, keyring::current, guard, log);
+            context.state().cluster()::known,
+            this::newClient,
+            keyring::current,
+            // The join command can change the names without restarting the daemon.
+            () -> NodeAddress.setup(context.settings()).map(NodeSetup::hosts).orElse(List.of()),
+            guard,
+            log);
     registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
     registry.listen(Stage.CLUSTER, rejoiner);
     registry.report(Duration.ZERO, guard::problems);

@@ -6,9 +6,11 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.SigningPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,6 +32,7 @@ import java.util.stream.Stream;
  * @param zone the value of the Serf tag {@code zone}; empty for none
  * @param isEphemeral whether the machine is replaced instead of repaired
  * @param signing the signatures that configuration needs; empty if only the settings decide
+ * @param hosts the DNS names of the join token, through which the node finds its cluster again
  */
 public record NodeSetup(
     long clusterId,
@@ -39,9 +42,23 @@ public record NodeSetup(
     List<String> products,
     String zone,
     boolean isEphemeral,
-    Optional<SigningPolicy> signing) {
+    Optional<SigningPolicy> signing,
+    List<JoinHost> hosts) {
   /** The name of the file. */
   public static final String FILE = "cluster.json";
+
+  /** Creates a setup without DNS names. */
+  public NodeSetup(
+      long clusterId,
+      boolean isFounder,
+      AddressChoice advertise,
+      String name,
+      List<String> products,
+      String zone,
+      boolean isEphemeral,
+      Optional<SigningPolicy> signing) {
+    this(clusterId, isFounder, advertise, name, products, zone, isEphemeral, signing, List.of());
+  }
 
   /** Reads the file; empty if it does not exist. */
   public static Optional<NodeSetup> read(Path file) throws IOException {
@@ -60,9 +77,11 @@ public record NodeSetup(
               json.member("zone").map(JsonValue::asText).orElse(""),
               json.member("ephemeral").map(JsonValue::asBoolean).orElse(false),
               json.member("trusted")
-                  .map(
-                      keys ->
-                          SigningPolicy.parse(keys.asText(), json.required("fleet").asText()))));
+                  .map(keys -> SigningPolicy.parse(keys.asText(), json.required("fleet").asText())),
+              json.member("hosts").stream()
+                  .flatMap(all -> all.asArray().elements().stream())
+                  .map(host -> JoinHost.parse(host.asText()))
+                  .toList()));
     } catch (JsonException | IllegalArgumentException e) {
       throw new FailedException(
           "%s is damaged: %s; delete it, and run serf-handler join with a new token"
@@ -72,7 +91,8 @@ public record NodeSetup(
   }
 
   NodeSetup with(AddressChoice choice) {
-    return new NodeSetup(clusterId, isFounder, choice, name, products, zone, isEphemeral, signing);
+    return new NodeSetup(
+        clusterId, isFounder, choice, name, products, zone, isEphemeral, signing, hosts);
   }
 
   /** Describes a setting that overrides the signing policy in the drop-in; empty if none does. */
@@ -115,6 +135,9 @@ public record NodeSetup(
       json.put("ephemeral", true);
     }
     signing.ifPresent(one -> json.put("trusted", one.keysText()).put("fleet", one.clusterName()));
+    if (!hosts.isEmpty()) {
+      json.put("hosts", JsonArray.ofTexts(hosts.stream().map(JoinHost::toString).toList()));
+    }
     return json.build().indented() + "\n";
   }
 }

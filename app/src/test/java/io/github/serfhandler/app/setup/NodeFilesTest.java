@@ -7,6 +7,7 @@ import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.SigningPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,6 +35,21 @@ class NodeFilesTest {
           "fra",
           /* isEphemeral= */ true,
           Optional.of(POLICY));
+
+  @Test
+  void keepsTheDnsNamesOfTheToken(@TempDir Path folder) throws IOException {
+    Path file =
+        Files.writeString(
+            folder.resolve(NodeSetup.FILE),
+            """
+        {"cluster_id": "1", "founder": false, "advertise": "lo", "name": "", "products": "shop",
+         "hosts": ["a.test", "b.test:443"]}
+        """);
+    NodeSetup setup = NodeSetup.read(file).orElseThrow();
+    Files.writeString(file, setup.with(setup.advertise()).json());
+    assertThat(NodeSetup.read(file).orElseThrow().hosts())
+        .containsExactly(new JoinHost("a.test", 7947), new JoinHost("b.test", 443));
+  }
 
   @Test
   void savesTheChoicesForTheNextCommand(@TempDir Path folder) throws IOException {

@@ -87,7 +87,8 @@ public final class InitCommand {
             products,
             zone,
             options.isEphemeral(),
-            signing);
+            signing,
+            node.setup().map(NodeSetup::hosts).orElse(List.of()));
     NodeChange change = new NodeChange(machine, node, options, docker);
     if (change.apply(setup, keyring, Optional.empty())) {
       invocation.print("");

@@ -118,7 +118,8 @@ public final class JoinCommand {
             options.products().orElseThrow(),
             options.zone(),
             options.isEphemeral(),
-            options.signing(earlier.clusterId(), Optional.empty(), node.settings()));
+            options.signing(earlier.clusterId(), Optional.empty(), node.settings()),
+            earlier.hosts());
     NodeChange change = new NodeChange(machine, node, options, options.docker(node));
     if (change.apply(setup, InitCommand.keyring(node, machine), Optional.empty())) {
       change.printMembership(setup);

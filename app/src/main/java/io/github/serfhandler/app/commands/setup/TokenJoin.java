@@ -118,7 +118,17 @@ final class TokenJoin {
     boolean isFounder = node.setup().filter(NodeSetup::isFounder).isPresent();
     NodeSetup setup =
         new NodeSetup(
-            token.clusterId(), isFounder, advertise, name, products, zone, isEphemeral, signing);
+            token.clusterId(),
+            isFounder,
+            advertise,
+            name,
+            products,
+            zone,
+            isEphemeral,
+            signing,
+            token.hosts().isEmpty()
+                ? node.setup().map(NodeSetup::hosts).orElse(List.of())
+                : token.hosts());
     NodeChange change = new NodeChange(machine, node, options, docker);
     // With a token of its own, this machine has handed the keys to itself.
     Optional<Transaction.Work> connect =
