@@ -114,10 +114,13 @@ public final class Factories {
     boolean hasRules =
         !settings.value(SettingsTable.CONFIG_RULES).isEmpty()
             || settings.value(SettingsTable.CONFIG_ROLLING);
-    return new Replica(
-        store,
-        Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED), cluster(settings)),
-        hasRules ? rules(settings) : UpdateValidator.ACCEPT_ALL);
+    Replica replica =
+        new Replica(
+            store,
+            Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED), cluster(settings)),
+            hasRules ? rules(settings) : UpdateValidator.ACCEPT_ALL);
+    settings.value(SettingsTable.CONFIG_KEEP).forEach(replica::keep);
+    return replica;
   }
 
   /**

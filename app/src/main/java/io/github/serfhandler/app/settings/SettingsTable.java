@@ -186,6 +186,9 @@ public final class SettingsTable {
       setting("config.sync_max", duration("5s", "1h"), "1m")
           .help("maximum interval between anti-entropy rounds");
 
+  public static final Setting<List<String>> CONFIG_KEEP =
+      setting("config.keep", ValueTypes.productNames(), "")
+          .help("products whose configuration this node stores without joining them");
   public static final Setting<Integer> CONFIG_HISTORY =
       setting("config.history", integer(0, 100), "10")
           .help("number of earlier versions to keep per key");

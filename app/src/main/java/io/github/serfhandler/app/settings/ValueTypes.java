@@ -435,6 +435,11 @@ public final class ValueTypes {
   }
 
   /** Returns the type of a list of product names. */
+  static ValueType<List<String>> productNames() {
+    return new ListType<>(name(), "NAME[:NAME...]", ":, \t");
+  }
+
+  /** Returns the type of a list of product names, in which {@code *} stands for all. */
   static ValueType<List<String>> products() {
     ValueType<String> name = name();
     ValueType<String> nameOrAll =

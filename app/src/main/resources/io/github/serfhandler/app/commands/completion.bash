@@ -93,6 +93,7 @@ _serf_handler() {
 |agent|event|doctor|;--answer-limit=;
 |agent|doctor|;--config-sync=;on off
 |agent|watch etcd|watch dir|watch store|doctor|;--config-sync-max=;
+|agent|doctor|;--config-keep=;
 |agent|event|config get|config list|config history|config diff|config restore|config export|watch etcd|watch dir|watch store|doctor|;--config-history=;
 |agent|event|config get|config list|config history|config diff|config restore|config export|watch etcd|watch dir|watch store|doctor|;--config-mode=;
 |agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|doctor|;--trusted=;

@@ -150,6 +150,8 @@ _serf-handler() {
     flags+=('*--config-sync=[synchronise configuration with other nodes (anti-entropy) (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-sync-max=[maximum interval between anti-entropy rounds (default 1m)]:DURATION:()')
+  [[ $command == ('agent'|'doctor') ]] &&
+    flags+=('*--config-keep=[products whose configuration this node stores without joining them]:NAME\[\:NAME...\]:()')
   [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'config export'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-history=[number of earlier versions to keep per key (default 10)]:N:()')
   [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'config export'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&

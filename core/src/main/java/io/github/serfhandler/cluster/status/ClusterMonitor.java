@@ -567,16 +567,20 @@ public final class ClusterMonitor
     }
     reported.addAll(reach.problems());
     reported.sort(Comparator.comparing(Problem::severity));
+    Map<String, NodeStatus.Keys> stored = own == null ? Map.of() : own.read(products);
     return NodeStatus.of(
             version,
             reported,
             seen.catalog(),
             nodes,
-            own == null ? Map.of() : own.read(products),
+            stored,
             own == null ? "" : own.cluster(products),
             own == null ? List.of() : own.rollouts())
         .withObservations(!reach.uses().isEmpty(), problems.found())
         .withFlag(NodeStatus.Flag.HAS_CHANGES, suspects.hasChanges())
+        .withFlag(
+            NodeStatus.Flag.KEYS_UNKNOWN,
+            stored.isEmpty() && own != null && own.hasProducts(products))
         .payload();
   }
 

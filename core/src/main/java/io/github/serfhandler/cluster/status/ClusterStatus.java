@@ -312,6 +312,7 @@ public record ClusterStatus(
                         .on(List.of(node)));
               }
             });
+    problems.addAll(EphemeralCopies.problems(this, snapshot.catalog()));
     addForgotten(snapshot, problems);
     addOmitted(
         NodeStatus.Flag.KEYS_OMITTED,

@@ -111,6 +111,11 @@ public final class ConfigFreshness implements Replica.Listener {
     return keys;
   }
 
+  /** Returns whether this node stores any product, given those that it subscribes to. */
+  boolean hasProducts(Set<String> products) {
+    return !replica.withKept(products).isEmpty();
+  }
+
   /** Returns the rolling updates in progress. */
   List<RolloutProgress> rollouts() {
     return replica.progress();

@@ -65,7 +65,9 @@ public record NodeStatus(
     /** The node has recent configuration changes, and responds to a {@link SuspectQuery}. */
     HAS_CHANGES(1),
     KEYS_OMITTED(2),
-    ROLLOUTS_OMITTED(4);
+    ROLLOUTS_OMITTED(4),
+    /** The node stores products, but is starting or cannot read them. */
+    KEYS_UNKNOWN(8);
 
     private final int bit;
 
@@ -121,22 +123,41 @@ public record NodeStatus(
    * @param digest a hash that is equal on all nodes with the same keys
    * @param versions the sum of the version numbers, which is lower on a node that is behind
    * @param recent the number of changes in the last few seconds, which other nodes may not have yet
+   * @param isEmpty whether the product has no keys except tombstones and metadata; for earlier
+   *     releases, only if it has no versions at all
    */
-  public record Keys(String digest, long versions, int recent) {
+  public record Keys(String digest, long versions, int recent, boolean isEmpty) {
+    public Keys(String digest, long versions, int recent) {
+      this(digest, versions, recent, versions == 0);
+    }
+
     static Keys of(ProductStatus status, int recent) {
       String digest = status.digest();
       return new Keys(
-          digest.substring(0, Math.min(DIGEST_DIGITS, digest.length())), status.versions(), recent);
+          digest.substring(0, Math.min(DIGEST_DIGITS, digest.length())),
+          status.versions(),
+          recent,
+          status.keys() == 0);
     }
 
     private JsonArray json() {
-      return JsonArray.of(
-          JsonValue.of(digest), JsonValue.of(versions), JsonValue.of((long) recent));
+      List<JsonValue> values =
+          List.of(
+              JsonValue.of(digest),
+              JsonValue.of(versions),
+              JsonValue.of((long) recent),
+              JsonValue.of(0L));
+      // The fourth value is the number of keys, and is sent only if the versions suggest otherwise.
+      return JsonArray.of(isEmpty && versions > 0 ? values : values.subList(0, 3));
     }
 
     private static Keys parse(JsonValue json) {
       List<JsonValue> values = values(json, 3);
-      return new Keys(values.get(0).asText(), values.get(1).asLong(), (int) values.get(2).asLong());
+      return new Keys(
+          values.get(0).asText(),
+          values.get(1).asLong(),
+          (int) values.get(2).asLong(),
+          values.get(values.size() > 3 ? 3 : 1).asLong() == 0);
     }
   }
 

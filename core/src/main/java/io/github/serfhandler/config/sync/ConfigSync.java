@@ -62,6 +62,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -640,11 +641,14 @@ public final class ConfigSync
     @Override
     public boolean requestDigests(String product, byte[] digest) {
       JsonValue request = JsonValue.of(new String(digest, UTF_8));
-      List<Node> nodes = new ArrayList<>(peers.peers());
-      nodes.removeIf(node -> !node.products().contains(product));
-      Collections.shuffle(nodes);
-      nodes.stream()
-          .limit(COMPARED_NODES)
+      List<Node> all = new ArrayList<>(peers.peers());
+      Collections.shuffle(all);
+      List<Node> nodes = all.stream().filter(node -> node.products().contains(product)).toList();
+      // Ephemeral nodes may all be new, and no tag shows which permanent node keeps a copy.
+      boolean mayAllBeNew = !nodes.isEmpty() && nodes.stream().allMatch(Node::isEphemeral);
+      Stream.concat(
+              nodes.stream().limit(COMPARED_NODES),
+              all.stream().filter(node -> mayAllBeNew && !node.isEphemeral()).limit(COMPARED_NODES))
           .forEach(node -> peers.send(node.name(), DIGEST_REQUEST, request));
       return !nodes.isEmpty();
     }

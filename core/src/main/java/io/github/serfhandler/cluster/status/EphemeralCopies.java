@@ -1,0 +1,75 @@
+package io.github.serfhandler.cluster.status;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Finds the products whose configuration would be lost if all ephemeral nodes were scaled in.
+ * Stateless.
+ *
+ * <p>A permanent node has a copy if its status lists the product. If it is down, its tags decide,
+ * so that a reboot causes no warning. If its list is incomplete, it is assumed to have one.
+ */
+public final class EphemeralCopies {
+  private EphemeralCopies() {}
+
+  /** Returns the warning for a product. */
+  public static Problem problem(String product) {
+    return Problem.warning(
+            ProblemCode.CONFIG_ONLY_EPHEMERAL,
+            "only ephemeral nodes store the configuration of " + product)
+        .because("it is lost when the last of them is gone")
+        .fix(
+            "add %s to the setting config.keep on a permanent node, and reload serf-handler there"
+                .formatted(product))
+        .naming(product);
+  }
+
+  static List<Problem> problems(ClusterStatus status, Catalog catalog) {
+    Map<String, Set<String>> holders = new TreeMap<>();
+    for (Node node : catalog.nodes()) {
+      NodeStatus response = status.answers().get(node.name());
+      if (response != null && node.isEphemeral() && node.status() == MemberStatus.ALIVE) {
+        response
+            .keys()
+            .forEach(
+                (product, keys) -> {
+                  if (!keys.isEmpty() && NameRules.isLegal(product)) {
+                    holders.computeIfAbsent(product, name -> new TreeSet<>()).add(node.name());
+                  }
+                });
+      }
+    }
+    for (Node node : catalog.nodes()) {
+      if (!holders.isEmpty() && !node.isEphemeral() && node.status() != MemberStatus.LEFT) {
+        holders.keySet().removeIf(product -> hasCopy(node, product, status));
+      }
+    }
+    return holders.entrySet().stream()
+        .map(one -> problem(one.getKey()).on(one.getValue()))
+        .toList();
+  }
+
+  private static boolean hasCopy(Node node, String product, ClusterStatus status) {
+    NodeStatus response = status.answers().get(node.name());
+    if (response == null) {
+      return node.products().contains(product)
+          && (node.status() == MemberStatus.FAILED || status.asked().contains(node.name()));
+    }
+    Set<String> listed = response.keys().keySet();
+    return listed.contains(product)
+        || response.flags().contains(NodeStatus.Flag.KEYS_UNKNOWN)
+        // A response that is too long omits the last products by name.
+        || (response.flags().contains(NodeStatus.Flag.KEYS_OMITTED)
+            && listed.stream().allMatch(name -> name.compareTo(product) < 0));
+  }
+}
