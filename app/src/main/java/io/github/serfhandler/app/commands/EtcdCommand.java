@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.commands.config.StorageCheck;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -27,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -121,22 +123,34 @@ final class EtcdCommand implements Command.Work {
     try (SerfClient client = Factories.client(invocation.settings())) {
       ProductNodes cluster = new ProductNodes(client, invocation);
       ProductNodes.Answers answers =
-          ask(update.key(), cluster, invocation).knowing(Optional.of(update.version()));
+          ask(update.key(), cluster).knowing(Optional.of(update.version()));
       Optional<Version> newest =
           answers.newest(update.key(), Factories.trust(invocation.settings()));
       LastChange locked = change.isV3() ? null : remember(update, invocation);
+      Update numbered;
+      Publisher.Message message;
       try {
-        Update numbered = withAcceptableVersion(update, newest);
-        send(sign(numbered, answers, cluster, invocation.settings()), cluster);
-        if (!numbered.version().equals(update.version())) {
-          invocation.report(
-              "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
-                  .formatted(update, numbered.version()));
-        }
+        numbered = withAcceptableVersion(update, newest);
+        message = send(sign(numbered, answers, cluster, invocation.settings()), cluster);
       } finally {
         if (locked != null) {
           locked.close();
         }
+      }
+      StorageCheck storage =
+          new StorageCheck(invocation, cluster, update.key(), answers, /* knowsVersion= */ true);
+      try {
+        if (message.way() == Publisher.Transport.ANNOUNCED || storage.confirm(numbered)) {
+          storage.warnIfOnlyEphemeral(numbered);
+        }
+      } catch (FailedException e) {
+        // An exit status of 1 would stop etcdctl, and with it the changes of all other products.
+        throw new RejectedException(String.valueOf(e.getMessage()));
+      }
+      if (!numbered.version().equals(update.version())) {
+        invocation.report(
+            "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
+                .formatted(update, numbered.version()));
       }
     }
   }
@@ -175,30 +189,34 @@ final class EtcdCommand implements Command.Work {
   }
 
   /** Sends an update; throws a {@link RejectedException} if that can never succeed. */
-  private static void send(Update update, ProductNodes cluster) throws InterruptedException {
+  private static Publisher.Message send(Update update, ProductNodes cluster)
+      throws InterruptedException {
     try {
-      Publisher.Message unused = cluster.send(update);
+      return cluster.send(update);
     } catch (TooLongException | FailedException e) {
       throw new RejectedException(String.valueOf(e.getMessage()));
     }
   }
 
   /** Asks some nodes of the product for their version of a key. */
-  private static ProductNodes.Answers ask(Key key, ProductNodes cluster, Invocation invocation) {
+  private static ProductNodes.Answers ask(Key key, ProductNodes cluster) {
     List<String> nodes = new ArrayList<>(cluster.of(key.product()));
-    if (nodes.isEmpty()) {
-      invocation.warn("no alive node has " + key.product() + " in its products tag");
-    }
     ProductNodes.Answers answers;
     int queries = 0;
     do {
       Collections.shuffle(nodes);
+      if (queries == 0) {
+        // This node confirms fastest, and a permanent node shows that a lasting copy exists.
+        nodes.sort(
+            Comparator.comparing((String node) -> !node.equals(cluster.self()))
+                .thenComparing(cluster::isEphemeral));
+      }
       answers =
           cluster.ask(
               key, nodes.subList(0, Math.min(MAX_QUERIED_NODES, nodes.size())), Duration.ZERO);
       queries++;
     } while (answers.statuses().isEmpty() && queries < MAX_QUERIES);
-    return answers;
+    return cluster.withUntagged(key, answers);
   }
 
   /**

@@ -127,7 +127,7 @@ class EtcdCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"set", "create", "update", "compareAndSwap"})
   void publishesValuesSetWithVersion2(String action) {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
       run(v2(action, "/shop/db", "12", OK), cluster.option()).assertPropagated();
       assertThat(sent(cluster)).hasToString("shop/db version 12");
       assertThat(sent(cluster).content().orElseThrow().compact()).isEqualTo(OK);
@@ -140,7 +140,7 @@ class EtcdCommandTest {
 
   @Test
   void publishesTheExactBytesOfAVersion3Put() {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
       Map<String, byte[]> change = v3("PUT", "/shop/db", "12", "");
       String escapes = "{\\\"a\\\":\\\"\\x41\\xc3\\xa4\\u00e9\\U0001f600'\\\\n\u00c3\u00bf\\\"}";
       change.put("ETCD_WATCH_VALUE", ('"' + escapes + '"').getBytes(ISO_8859_1));
@@ -152,7 +152,7 @@ class EtcdCommandTest {
 
   @Test
   void readsAFileThatWasCopiedFromANode() {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
       run(v2("set", "/shop/db", "5", "{\"_version\":1,\"a\":1}"), cluster.option())
           .assertPropagated();
       Update expected =
@@ -165,7 +165,7 @@ class EtcdCommandTest {
   void publishesDeletionsIfEnabled() {
     for (Map<String, byte[]> change :
         List.of(v3("DELETE", "/shop/db", "12", ""), v2("expire", "/shop/db", "12", ""))) {
-      try (FakeProductNodes cluster = new FakeProductNodes()) {
+      try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
         run(change, cluster.option()).assertIgnored("--deletes=on");
         run(change, cluster.option(), "--deletes=on").assertPropagated();
         assertThat(FakeProductNodes.message(cluster.event()).deletion())
@@ -176,7 +176,7 @@ class EtcdCommandTest {
 
   @Test
   void publishesLongValuesAsAQuery() {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
       String value = "{\"user\":\"" + "x".repeat(600) + "\"}";
       run(v3("PUT", "/shop/db", "12", value), cluster.option()).assertPropagated();
       assertThat(cluster.queries("config_updated")).hasSize(1);
@@ -220,7 +220,7 @@ class EtcdCommandTest {
   @Test
   void publishesEvenIfItCannotRememberTheChange() throws IOException {
     Path unused = Files.createFile(temp.resolve("conf")); // Not a directory.
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
       Run run = run(v2("set", "/shop/db", "12", OK), cluster.option());
       assertThat(run.out()).isEqualTo("propagated\n");
       assertThat(run.err()).contains("warning: cannot record this change").hasLineCount(1);
@@ -315,7 +315,7 @@ class EtcdCommandTest {
 
   @Test
   void mapsKeysByTheirPattern() {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
       run(v2("set", "/config/shop/db", "12", OK), "--keys=/config/PRODUCT/KEY", cluster.option())
           .assertPropagated();
       assertThat(sent(cluster)).hasToString("shop/db version 12");
@@ -382,11 +382,10 @@ class EtcdCommandTest {
   }
 
   @Test
-  void warnsIfNoNodeBelongsToTheProduct() {
+  void reportsAChangeThatNoNodeStoresAsIgnored() {
     try (FakeProductNodes cluster = new FakeProductNodes()) {
       Run run = run(v2("set", "/shopp/db", "12", OK), cluster.option());
-      assertThat(run.out()).isEqualTo("propagated\n");
-      assertThat(run.err()).contains("no alive node has shopp in its products tag").hasLineCount(1);
+      run.assertIgnored("did you mean shop?");
     }
   }
 

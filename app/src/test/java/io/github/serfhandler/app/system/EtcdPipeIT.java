@@ -96,7 +96,7 @@ class EtcdPipeIT {
     PackagedProgram pipe = pipe(v3(), "3", args);
     awaitWatchers(WATCHERS, 1);
     etcd.put("/ready/db", "{}");
-    Waiting.until("the pipe", () -> assertThat(pipe.out()).contains("\npropagated\n"));
+    Waiting.until("the pipe", () -> assertThat(pipe.out()).contains("\nignored\n"));
     return pipe;
   }
 
@@ -105,7 +105,7 @@ class EtcdPipeIT {
     PackagedProgram pipe = pipe(v2(), "2", args);
     awaitWatchers(WATCHERS_OF_V2, 1);
     set("/ready/db", "{}");
-    Waiting.until("the pipe", () -> assertThat(pipe.out()).contains("propagated\n"));
+    Waiting.until("the pipe", () -> assertThat(pipe.out()).contains("ignored\n"));
     return pipe;
   }
 

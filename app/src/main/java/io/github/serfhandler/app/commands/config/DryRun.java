@@ -122,7 +122,7 @@ final class DryRun {
     Publisher.Message unused = cluster.messageOf(update); // Fails if the update is too long.
     SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedSet<String> asked = ProductNodes.names();
-    for (String node : cluster.of(update.key().product())) {
+    for (String node : cluster.holders(update.key().product())) {
       if (earlier.contains(node)) {
         results.put(
             node, new Result("unknown", "the node runs an older serf-handler without dry runs"));

@@ -1,24 +1,17 @@
 package io.github.serfhandler.app.commands.config;
 
 import io.github.serfhandler.app.cli.ExitStatus;
-import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStatus;
-import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonObject;
-import java.time.Duration;
-import java.util.HashSet;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -29,20 +22,27 @@ import java.util.concurrent.TimeUnit;
  * once, by one thread.
  */
 final class InstantPublication {
-  /** Time within which an event that another node sent concurrently reaches this node. */
-  private static final Duration GOSSIP_TIME = Duration.ofSeconds(1);
-
   private final Invocation invocation;
   private final ProductNodes cluster;
   private final LocalCopy local;
   private final Update update;
   private final NodeResults results;
+  private final StorageCheck storage;
+
+  /** Whether some node is known to have stored the update. */
+  private boolean isStored;
 
   /** The name of the key in the output. */
   private final String name;
 
   InstantPublication(
-      Invocation invocation, ProductNodes cluster, LocalCopy local, Update update, String name) {
+      Invocation invocation,
+      ProductNodes cluster,
+      LocalCopy local,
+      Update update,
+      String name,
+      StorageCheck storage) {
+    this.storage = storage;
     this.name = name;
     this.invocation = invocation;
     this.cluster = cluster;
@@ -53,6 +53,7 @@ final class InstantPublication {
 
   /** Reports an update that the nodes already have, without sending it. Returns the exit status. */
   int confirm() throws InterruptedException {
+    isStored = true;
     results.await(results.start(Set.of()));
     return report(/* isUnchanged= */ true, "none", 0, 0);
   }
@@ -84,58 +85,18 @@ final class InstantPublication {
     }
     Publisher.Message message = cluster.send(update);
     long sent = results.start(answering);
+    // This node stores an update before it announces it.
+    isStored = message.way() == Publisher.Transport.ANNOUNCED;
     if (waits) {
       results.await(sent);
-      // An announced update needs no check, because this node has already stored it.
-    } else if (message.way() != Publisher.Transport.ANNOUNCED) {
-      checkStored(answering, sent);
+    } else if (!isStored) {
+      isStored = storage.confirm(update);
     }
     checkNoConflict(base, sent);
     String way = message.way().name().toLowerCase(Locale.ROOT);
     return message.way() == Publisher.Transport.ANNOUNCED
         ? report(false, way, update.content().orElseThrow().canonical().length, 0)
         : report(false, way, message.payload().size(), message.room());
-  }
-
-  /**
-   * Fails if no node has stored the update and each reports a reason, such as a full disk, because
-   * Serf does not redeliver the message. The local node is queried first, since it receives the
-   * message before the query.
-   */
-  private void checkStored(Set<String> answering, long sent) throws InterruptedException {
-    Set<String> others = new HashSet<>(answering);
-    boolean isHere = others.remove(cluster.self());
-    String reason = isHere ? missing(Set.of(cluster.self())) : "";
-    if (!others.isEmpty() && (!isHere || !reason.isEmpty())) {
-      reason = missing(others);
-      long rest = sent + GOSSIP_TIME.toNanos() - System.nanoTime();
-      if (!reason.isEmpty() && rest > 0) {
-        TimeUnit.NANOSECONDS.sleep(rest); // The responses may predate the arrival of the message.
-        reason = missing(others);
-      }
-    }
-    if (!reason.isEmpty()) {
-      throw new FailedException(
-          "%s was not published: no node has stored it; %s".formatted(update, reason));
-    }
-  }
-
-  /**
-   * Returns why none of these nodes has the update; empty if one has it or may still receive it.
-   */
-  private String missing(Set<String> nodes) {
-    String reason = "";
-    Map<String, ConfigStatus> statuses = cluster.ask(update.key(), nodes, Duration.ZERO).statuses();
-    for (String node : nodes) {
-      ConfigStatus status = statuses.get(node);
-      KeyStatus key = status == null ? KeyStatus.NONE : status.key().orElse(KeyStatus.NONE);
-      boolean isOlder = key.version().map(update.version()::isNewerThan).orElse(true);
-      if (!isOlder || key.reason().isEmpty()) {
-        return "";
-      }
-      reason = SafeText.escape(node) + ": " + key.reason();
-    }
-    return reason;
   }
 
   /**
@@ -146,7 +107,7 @@ final class InstantPublication {
     if (base.isEmpty() || cluster.alive().size() < 2) {
       return;
     }
-    long rest = sent + GOSSIP_TIME.toNanos() - System.nanoTime();
+    long rest = sent + StorageCheck.GOSSIP_TIME.toNanos() - System.nanoTime();
     TimeUnit.NANOSECONDS.sleep(Math.max(0, rest));
     for (Entry entry : local.store().history(update.key())) {
       Version kept = entry.version();
@@ -168,6 +129,10 @@ final class InstantPublication {
 
   private int report(boolean isUnchanged, String way, int size, int room) {
     results.explainSilence();
+    isStored |= results.isStored();
+    if (isStored) {
+      storage.warnIfOnlyEphemeral(update);
+    }
     String state = isUnchanged ? "unchanged" : update.isDeletion() ? "deleted" : "published";
     if (invocation.value(Rows.FORMAT)) {
       invocation.printData(
@@ -180,6 +145,7 @@ final class InstantPublication {
               .put("bytes", size)
               .put("room", room)
               .put("nodes", results.json())
+              .put("stored", isStored)
               .build()
               .indented());
     } else {
@@ -192,10 +158,13 @@ final class InstantPublication {
                   + ": the nodes already have this content"
               : "%s %s version %d (%s)"
                   .formatted(
-                      state, name, update.version().number(), describeTransport(size, room)));
+                      isStored ? state : "sent",
+                      name,
+                      update.version().number(),
+                      describeTransport(size, room)));
       results.print(/* isSent= */ !isUnchanged);
     }
-    results.check();
+    results.check(isStored);
     return ExitStatus.DONE;
   }
 }

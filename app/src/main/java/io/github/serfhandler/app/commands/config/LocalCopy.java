@@ -284,17 +284,18 @@ public final class LocalCopy {
     }
   }
 
-  /** Returns whether this node belongs to a product. */
-  boolean isSubscribed(String product, ProductNodes cluster) {
-    return settings
-        .get(SettingsTable.PRODUCTS)
-        .map(own -> own.contains(ProductSubscription.ALL) || own.contains(product))
-        .orElseGet(() -> cluster.of(product).contains(cluster.self()));
+  /** Returns whether this node belongs to a product, or keeps a copy of it. */
+  boolean stores(String product, ProductNodes cluster) {
+    return settings.value(SettingsTable.CONFIG_KEEP).contains(product)
+        || settings
+            .get(SettingsTable.PRODUCTS)
+            .map(own -> own.contains(ProductSubscription.ALL) || own.contains(product))
+            .orElseGet(() -> cluster.of(product).contains(cluster.self()));
   }
 
   private void requireProduct(Update update, ProductNodes cluster) {
     String product = update.key().product();
-    if (!isSubscribed(product, cluster)) {
+    if (!stores(product, cluster)) {
       throw new FailedException(
           "cannot publish %1$s: it is too large for gossip, and other nodes cannot fetch it from this node, which does not belong to %2$s; publish it on a node of %2$s"
               .formatted(update, product));

@@ -218,7 +218,7 @@ final class NodeResults {
     }
     cluster.expect(nodes);
     SortedSet<String> expected = ProductNodes.names();
-    expected.addAll(nodes.isEmpty() ? cluster.of(product) : nodes);
+    expected.addAll(nodes.isEmpty() ? cluster.holders(product) : nodes);
     for (String tag : invocation.given(TAG).orElse(List.of())) {
       String[] parts = tag.split("=", 2);
       try {
@@ -467,8 +467,18 @@ final class NodeResults {
     }
   }
 
-  /** Fails unless all nodes with serf-handler have applied the update. */
-  void check() {
+  /** Returns whether an awaited node has stored the update. */
+  boolean isStored() {
+    return results.values().stream()
+        .anyMatch(one -> one.equals(Result.APPLIED) || one.word().equals("stored"));
+  }
+
+  /**
+   * Fails unless all nodes with serf-handler have applied the update.
+   *
+   * @param isStored whether any node is known to have stored it
+   */
+  void check(boolean isStored) {
     Set<Result> done =
         results.containsValue(Result.APPLIED)
             ? Set.of(Result.APPLIED, Result.ABSENT)
@@ -492,12 +502,13 @@ final class NodeResults {
                 one ->
                     one.word().equals("stored")
                         && !one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT));
-    throw new Publication.UnconfirmedException(
+    String message =
         "%d of %d nodes have not confirmed the change; correct the reported errors, start serf-handler on nodes that do not respond, then run: %s%s"
             .formatted(
                 open,
                 results.size(),
                 LocalCopy.command("status", update.key()),
-                hasFailed ? "; or roll back: " + LocalCopy.command("rollback", update.key()) : ""));
+                hasFailed ? "; or roll back: " + LocalCopy.command("rollback", update.key()) : "");
+    throw isStored ? new Publication.UnconfirmedException(message) : new FailedException(message);
   }
 }

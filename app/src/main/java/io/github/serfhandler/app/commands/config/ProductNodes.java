@@ -39,6 +39,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.problem.legacy.ResponseToken;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -93,6 +94,12 @@ public final class ProductNodes {
    */
   private final Set<String> neverResponded = new HashSet<>();
 
+  /** The nodes that {@link #withUntagged} has found, by product. */
+  private final Map<String, Set<String>> untagged = new HashMap<>();
+
+  /** The responses to the last search of {@link #withUntagged}. */
+  private Answers survey = Answers.NONE;
+
   /** Whether some node supports only the legacy format of messages and signatures. */
   private boolean hasLegacyNodes;
 
@@ -143,6 +150,25 @@ public final class ProductNodes {
       return NextVersion.of(key, Optional.empty(), this, trust, warning -> {}).newest();
     }
 
+    /** Returns the nodes on which serf-handler has responded, even if not with a status. */
+    SortedSet<String> responding() {
+      SortedSet<String> nodes = names();
+      nodes.addAll(errors.keySet());
+      nodes.removeIf(node -> ResponseToken.ERROR.read(errors.getOrDefault(node, "")).isEmpty());
+      nodes.addAll(statuses.keySet());
+      nodes.addAll(busy.keySet());
+      return nodes;
+    }
+
+    /** Returns the nodes from which nothing came, or only the output of another program. */
+    SortedSet<String> notResponding() {
+      SortedSet<String> nodes = names();
+      nodes.addAll(silent);
+      nodes.addAll(errors.keySet());
+      nodes.removeAll(responding());
+      return nodes;
+    }
+
     /** Returns the nodes that run an older release, judging by their responses about a key. */
     public SortedSet<String> earlier() {
       SortedSet<String> nodes = names();
@@ -190,9 +216,12 @@ public final class ProductNodes {
   /** Returns whether other nodes can fetch contents from this one. */
   boolean servesPeers() {
     // The tag stays while the daemon is stopped.
-    return agent.tags().containsKey(Publisher.PEER_TAG)
-        && !new AgentClient(invocation.settings())
-            .saved(ChangeLogger.STATUS_FILE, false, ChangeLogger::isStopped);
+    return agent.tags().containsKey(Publisher.PEER_TAG) && !isDaemonStopped();
+  }
+
+  private boolean isDaemonStopped() {
+    return new AgentClient(invocation.settings())
+        .saved(ChangeLogger.STATUS_FILE, false, ChangeLogger::isStopped);
   }
 
   /** Returns the alive nodes of each product by their tags. */
@@ -299,12 +328,95 @@ public final class ProductNodes {
   Answers queryBeforeChange(Key key, Duration timeout) {
     SortedSet<String> nodes = of(key.product());
     if (!serfOnly().containsAll(nodes) && !neverResponded.containsAll(nodes)) {
-      return ask(key.toString(), nodes, timeout);
+      return withUntagged(key, ask(key.toString(), nodes, timeout));
     }
     expect(nodes);
     Answers answers = ask(key.toString(), nodes, timeout);
     serfOnly().addAll(answers.silent);
-    return answers;
+    return withUntagged(key, answers);
+  }
+
+  /**
+   * Adds the responses of nodes that store the key's product without having it in their tags. It
+   * searches for them only if no permanent node has responded.
+   *
+   * <p>Nodes ignore a query about another product, so the search asks for their lists of products,
+   * which needs no timeout.
+   */
+  public Answers withUntagged(Key key, Answers answers) {
+    String product = key.product();
+    SortedSet<String> tagged = of(product);
+    if (tagged.stream()
+        .anyMatch(node -> answers.statuses.containsKey(node) && !isEphemeral(node))) {
+      return answers;
+    }
+    SortedMap<String, ConfigStatus> statuses = new TreeMap<>(answers.statuses);
+    SortedMap<String, String> busy = new TreeMap<>(answers.busy);
+    if (statuses.keySet().stream().allMatch(this::isEphemeral)) {
+      SortedSet<String> others = alive();
+      others.removeIf(node -> tagged.contains(node) || (!statuses.isEmpty() && isEphemeral(node)));
+      Set<String> skipped = new HashSet<>(serfOnly());
+      skipped.retainAll(others);
+      if (!untagged.containsKey(product)) {
+        survey = askOnly("", others, Duration.ZERO);
+      }
+      Set<String> found = survey.responding();
+      survey.statuses.forEach(
+          (node, status) -> {
+            if (!status.more()
+                && status.products().stream().noneMatch(row -> row.product().equals(product))) {
+              found.remove(node);
+            }
+          });
+      Answers more = ask(key, found.isEmpty() && tagged.isEmpty() ? skipped : found, Duration.ZERO);
+      statuses.putAll(more.statuses);
+      busy.putAll(more.busy);
+    }
+    untagged.put(product, statuses.keySet());
+    return new Answers(statuses, answers.errors, busy, answers.silent);
+  }
+
+  /** Returns the alive nodes of a product, and those that {@link #withUntagged} has found. */
+  SortedSet<String> holders(String product) {
+    SortedSet<String> nodes = of(product);
+    nodes.addAll(untagged.getOrDefault(product, Set.of()));
+    return nodes;
+  }
+
+  /** Returns the nodes whose products {@link #withUntagged} could not determine. */
+  SortedSet<String> withUnknownProducts() {
+    return survey.notResponding();
+  }
+
+  /** Suggests the product that was probably meant; empty if this one exists or none is similar. */
+  String productHint(String product) {
+    Set<String> known = new TreeSet<>();
+    catalog.nodes().forEach(node -> known.addAll(node.products()));
+    survey
+        .statuses
+        .values()
+        .forEach(one -> one.products().forEach(row -> known.add(row.product())));
+    return known.contains(product) ? "" : NameSuggestions.hint(product, List.copyOf(known));
+  }
+
+  public boolean isEphemeral(String node) {
+    return catalog.node(node).filter(Node::isEphemeral).isPresent();
+  }
+
+  /** Returns the nodes that are known to have run a daemon which responds to queries. */
+  Set<String> withDaemon() {
+    Set<String> nodes = new HashSet<>(SerfOnlyNodes.tagged(catalog));
+    KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
+    alive().stream().filter(saved::hasHandler).forEach(nodes::add);
+    if (isDaemonStopped()) {
+      nodes.add(self());
+    }
+    return nodes;
+  }
+
+  /** Queries only the given nodes; see {@link ConfigStatus} for the subject. */
+  Answers askOnly(String subject, Collection<String> nodes, Duration timeout) {
+    return ask(subject, nodes, false, timeout);
   }
 
   /**

@@ -25,13 +25,11 @@ import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.FreeText;
-import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -212,6 +210,8 @@ public final class Publication {
   }
 
   private int preview(Plan plan, boolean showsDifference) throws InterruptedException {
+    plan.storage.requireReceiver();
+    plan.storage.warnIfOnlyEphemeral(plan.update);
     return new DryRun(invocation, cluster, local, name(plan))
         .run(plan.update, plan.isUnchanged, showsDifference, plan.answers.earlier());
   }
@@ -223,7 +223,7 @@ public final class Publication {
 
   private int send(Plan plan) throws InterruptedException {
     InstantPublication publication =
-        new InstantPublication(invocation, cluster, local, plan.update, name(plan));
+        new InstantPublication(invocation, cluster, local, plan.update, name(plan), plan.storage);
     return plan.isUnchanged
         ? publication.confirm()
         : publication.send(base, plan.answers.statuses().keySet());
@@ -275,18 +275,10 @@ public final class Publication {
    *
    * @param next the next version that can be published
    */
-  private record Known(ProductNodes.Answers answers, NextVersion next) {}
+  private record Known(ProductNodes.Answers answers, NextVersion next, StorageCheck storage) {}
 
   /** Queries the nodes for their version, and fails if the base version is not the newest. */
   private Known ask(Key key) throws InterruptedException {
-    SortedSet<String> nodes = cluster.of(key.product());
-    if (nodes.isEmpty()) {
-      invocation.warn(
-          "no alive node has the product %s in its tags; only nodes that list it in their settings apply this change%s"
-              .formatted(
-                  key.product(),
-                  NameSuggestions.hint(key.product(), List.copyOf(cluster.byProduct().keySet()))));
-    }
     Optional<Version> own = local.store().newest(key);
     // Wait for all nodes, because the last to respond may be the one that requires rolling updates.
     ProductNodes.Answers answers = cluster.queryBeforeChange(key, Duration.ZERO).knowing(own);
@@ -296,13 +288,17 @@ public final class Publication {
         && invocation.given(VERSION).isEmpty()) {
       answers = cluster.queryBeforeChange(key, RETRY_TIMEOUT);
     }
+    boolean knowsVersion =
+        own.isPresent() || imported != null || invocation.given(VERSION).isPresent();
+    StorageCheck storage = new StorageCheck(invocation, cluster, key, answers, knowsVersion);
+    storage.requireProduct();
     NextVersion next =
         NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
     warnIfFromSource(key, answers);
     if (base.isPresent()) {
       next.checkBase(base.get());
     }
-    return new Known(answers, next);
+    return new Known(answers, next, storage);
   }
 
   /**
@@ -311,7 +307,8 @@ public final class Publication {
    * @param isUnchanged whether the nodes already have this content, so that nothing is sent
    * @param answers the nodes' responses to the version query
    */
-  private record Plan(Update update, boolean isUnchanged, ProductNodes.Answers answers) {}
+  private record Plan(
+      Update update, boolean isUnchanged, ProductNodes.Answers answers, StorageCheck storage) {}
 
   private Plan plan(Key key, Optional<JsonObject> content) throws InterruptedException {
     Known known = ask(key);
@@ -333,7 +330,7 @@ public final class Publication {
     if (isSame) {
       Update same = Update.of(key, newest.orElseThrow().number(), content);
       if (!hasNewKey(same, answers)) {
-        return new Plan(same, true, answers);
+        return new Plan(same, true, answers, known.storage);
       }
     }
     if (imported != null && !invocation.value(FORCE)) {
@@ -349,7 +346,11 @@ public final class Publication {
     Update update = Update.of(key, Math.min(version, Version.MAX_NUMBER), content);
     next.checkNewer(update);
     try {
-      return new Plan(withAuthor(cluster.sign(update, answers), answers.earlier()), false, answers);
+      return new Plan(
+          withAuthor(cluster.sign(update, answers), answers.earlier()),
+          false,
+          answers,
+          known.storage);
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }

@@ -24,6 +24,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.util.Names;
@@ -93,6 +94,7 @@ final class RollingPublication {
   private final ProductNodes.Answers answers;
   private final RolloutCoordinator.Options options;
   private final RollingOutput output;
+  private final StorageCheck storage;
 
   /**
    * The highest plausible version number. Higher ones are ignored, because any member can claim any
@@ -110,6 +112,7 @@ final class RollingPublication {
             update -> new LocalCopy(invocation).offer(update, cluster));
     this.cluster = cluster;
     this.answers = cluster.queryBeforeChange(key, Duration.ZERO);
+    this.storage = new StorageCheck(invocation, cluster, key, answers, /* knowsVersion= */ true);
     this.options =
         new RolloutCoordinator.Options(
             invocation.value(SOAK),
@@ -315,7 +318,10 @@ final class RollingPublication {
     long begin = System.nanoTime();
     while (true) {
       try {
-        var unused = cluster.send(signed);
+        if (cluster.send(signed).way() == Publisher.Transport.ANNOUNCED
+            || storage.confirm(signed)) {
+          storage.warnIfOnlyEphemeral(signed);
+        }
         return;
       } catch (SerfConnectionException e) {
         output.unreachable(String.valueOf(e.getMessage()));

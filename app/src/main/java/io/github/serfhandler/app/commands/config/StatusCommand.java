@@ -105,7 +105,11 @@ final class StatusCommand {
 
   private ProductNodes.Answers ask(String subject, SortedSet<String> expected) {
     Set<String> unused = cluster.recheckSerfOnly(expected);
-    return cluster.ask(subject, expected, invocation.given(TIMEOUT).orElse(Duration.ZERO));
+    // Without a node to wait for, the query would end before one that keeps a copy can respond.
+    return cluster.ask(
+        subject,
+        expected.isEmpty() ? cluster.alive() : expected,
+        invocation.given(TIMEOUT).orElse(Duration.ZERO));
   }
 
   private void count(String node, String state, boolean isRight) {

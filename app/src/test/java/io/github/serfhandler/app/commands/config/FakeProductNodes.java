@@ -47,8 +47,14 @@ public final class FakeProductNodes implements AutoCloseable {
               name.equals("config_status")
                   && x.request().field("Payload") instanceof byte[] payload
                   && new String(payload, StandardCharsets.UTF_8).startsWith("{\"k\":");
+          Optional<byte[]> confirmation = confirmation(x.request());
           for (var answer : answers.getOrDefault(name, Map.of()).entrySet()) {
             String node = answer.getKey();
+            if (confirmation.isPresent()
+                && !new String(answer.getValue(), StandardCharsets.UTF_8).contains("\"why\"")) {
+              x.reply(Records.response(node, confirmation.get()));
+              continue;
+            }
             byte[] first = firstFormat.get(node);
             boolean isLate =
                 slow.contains(node) && !Long.valueOf(0).equals(x.request().field("Timeout"));
@@ -60,6 +66,29 @@ public final class FakeProductNodes implements AutoCloseable {
           }
           x.reply(Records.done());
         });
+  }
+
+  /**
+   * Returns the response to a query that verifies the update which the same command has sent. Nodes
+   * give it unless their scripted status has a reason.
+   */
+  private Optional<byte[]> confirmation(Request query) {
+    Optional<Version> sent = Optional.empty();
+    for (Request request : agent.requests()) {
+      if (request.command().equals("stats")) {
+        sent = Optional.empty();
+      } else if (Set.of("event", "query").contains(request.command())
+          && String.valueOf(request.field("Name")).matches("config_(updated|deleted)")
+          && !message(request).wantsEffects()) {
+        boolean isDeletion = "config_deleted".equals(request.field("Name"));
+        sent =
+            Optional.of(
+                (isDeletion ? message(request).deletion() : message(request).update()).version());
+      }
+    }
+    return sent.filter(version -> "config_status".equals(query.field("Name")))
+        .map(version -> status(version.number(), version.sha256(), "", Optional.empty()))
+        .map(status -> answer(List.of(), Optional.of(status)));
   }
 
   private void members(FakeMember self) {

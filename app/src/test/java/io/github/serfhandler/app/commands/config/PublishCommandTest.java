@@ -294,6 +294,7 @@ class PublishCommandTest {
 
   @Test
   void includesTheVersionOfThisNode() throws IOException {
+    cluster.doesNotHold("node2");
     Path file = folder.resolve("conf/shop/db.json");
     Files.createDirectories(file.getParent());
     Files.write(file, Update.of(new Key("shop", "db"), 7, JsonObject.EMPTY).fileBytes());
@@ -303,6 +304,7 @@ class PublishCommandTest {
   @Test
   @Tag("slow")
   void warnsOfNumbersThatAProgramHasRounded() throws Exception {
+    cluster.doesNotHold("node2");
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
     ConfigStore store =
         new ConfigStore(folder.resolve("conf"), files, Clock.systemUTC(), 2, line -> {});
@@ -375,6 +377,7 @@ class PublishCommandTest {
 
   @Test
   void asksWhetherANewKeyIsTheNameOfAFile() throws IOException {
+    cluster.doesNotHold("node2");
     String file = content(CONTENT.indented()).toString();
     String[] args = {
       "config", "publish", "shop", "k9.json", file, cluster.option(), conf(), "--version=1"
@@ -391,10 +394,37 @@ class PublishCommandTest {
   @Test
   void requiresAVersionIfNoNodeResponds() throws IOException {
     publish().assertFailed(1, "cannot determine the next version of shop/db", "specify --version");
-    assertThat(cluster.queries("config_status")).hasSize(4);
+    assertThat(cluster.queries("config_status")).hasSize(6);
     cluster.assertNothingSent();
-    assertThat(publish("--version=1").assertDone().out())
-        .startsWith("published shop/db version 1 (");
+    assertThat(publish("--version=1").out()).startsWith("sent shop/db version 1 (");
+  }
+
+  @Test
+  void sendsAGivenVersionToASilentNodeThatMaySubscribeInItsSettings() throws IOException {
+    String file = content("{}").toString();
+    Run run =
+        Run.of(
+            "config",
+            "publish",
+            "mail",
+            "db",
+            file,
+            cluster.option(),
+            conf(),
+            "--version=1",
+            "--json");
+    assertThat(run.status()).isZero();
+    assertThat(run.out()).contains("\"stored\": false");
+    assertThat(FakeProductNodes.message(cluster.event()).product()).isEqualTo("mail");
+  }
+
+  @Test
+  void asksOnlyThisNodeForTheConfirmation() throws IOException {
+    cluster.holds("node1", 1).holds("node2", 1).holds("node10", 1);
+    publish().assertDone();
+    assertThat(cluster.queries("config_status")).hasSize(2);
+    assertThat(cluster.queries("config_status").get(1).field("FilterNodes"))
+        .isEqualTo(List.of("node1"));
   }
 
   @Test
@@ -697,6 +727,7 @@ class PublishCommandTest {
                 "product": "shop",
                 "room": 881,
                 "state": "published",
+                "stored": true,
                 "version": 13,
                 "way": "query"
             }
@@ -773,6 +804,7 @@ class PublishCommandTest {
 
   @Test
   void signsUpdatesAndRequiresAKeyIfThereAreTrustedKeys() throws IOException {
+    cluster.doesNotHold("node2");
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     String trusted = "--trusted=" + pair.publicKey().text();
@@ -790,10 +822,11 @@ class PublishCommandTest {
 
   @Test
   void signsWithANewClusterIdentityIfTheNodesKnowNone() throws IOException {
+    cluster.doesNotHold("node2");
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
     publish("--version=1", "--signing-key=" + key).assertDone();
     String first = FakeProductNodes.message(cluster.event()).update().signature().orElseThrow();
-    try (FakeProductNodes staging = new FakeProductNodes()) {
+    try (FakeProductNodes staging = new FakeProductNodes().doesNotHold("node2")) {
       publish("--version=1", "--signing-key=" + key, staging.option()).assertDone();
       String second = FakeProductNodes.message(staging.event()).update().signature().orElseThrow();
       assertThat(second.substring(0, 8)).isNotEqualTo(first.substring(0, 8));
@@ -913,12 +946,12 @@ class PublishCommandTest {
   }
 
   @Test
-  void warnsIfNoNodeBelongsToTheProduct() throws IOException {
+  void failsIfNoNodeBelongsToTheProduct() throws IOException {
     Path file = content("{}");
     Run run = Run.of("config", "publish", "shpo", "db", file.toString(), cluster.option(), conf());
-    assertThat(run.status()).isZero();
-    assertThat(run.err()).contains("warning: no alive node has the product shpo");
-    assertThat(run.out()).startsWith("published shpo/db version 1 (");
+    assertThat(run.status()).isEqualTo(1);
+    assertThat(run.err()).contains("no node has confirmed", "did you mean shop?");
+    assertThat(run.out()).isEmpty();
   }
 
   @Test
