@@ -6,6 +6,7 @@ import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.commands.config.LastCopies;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -38,6 +40,8 @@ public final class LeaveCommand {
 
   private static final Setting<Boolean> AT_SHUTDOWN =
       Setting.ofSwitch("--at-shutdown", "used by an ephemeral node; leaves until the next boot");
+
+  private static final Duration SHUTDOWN_QUERY_TIMEOUT = Duration.ofSeconds(1);
 
   private final Invocation invocation;
   private final CommandTable commands;
@@ -111,6 +115,7 @@ public final class LeaveCommand {
       drain(machine.isContainer() ? "--timeout=3s" : "--timeout=20s");
     }
     try (SerfClient client = node.inspector().client()) {
+      LastCopies.warnBeforeLeave(invocation.with(node.settings()), client, SHUTDOWN_QUERY_TIMEOUT);
       client.leave();
     }
     invocation.print("left the cluster");
@@ -119,6 +124,9 @@ public final class LeaveCommand {
   private void leave(Transaction transaction) throws IOException, InterruptedException {
     Optional<Member> self = node.inspector().self();
     if (self.isPresent()) {
+      try (SerfClient client = node.inspector().client()) {
+        LastCopies.warnBeforeLeave(invocation.with(node.settings()), client, Duration.ZERO);
+      }
       transaction.change("drain all services", this::drain);
     }
     String name = node.nodeName(node.setup().map(NodeSetup::name).orElse(""));

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.commands.config.LastCopies;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
@@ -111,6 +112,7 @@ public final class RemoveCommand {
             invocation.warn(
                 "this node may be the isolated one: %s; if the other side removes this node too, reconnect them with: serf-handler join ADDRESS"
                     .formatted(evidence)));
+    warnOfLastCopies(names);
     if (invocation.value(SetupOptions.DRY_RUN)) {
       invocation.print("This was a dry run; no node was removed.");
       return;
@@ -129,6 +131,11 @@ public final class RemoveCommand {
     invocation.out().flush();
     invocation.note(
         "A removed machine still has the cluster's keys, and can rejoin if it starts again. To prevent that, run: serf-handler rotate-keys");
+  }
+
+  private void warnOfLastCopies(Set<String> names) {
+    LastCopies.warnBeforeRemoval(
+        invocation, client, members.stream().filter(one -> names.contains(one.name())).toList());
   }
 
   /** Returns the nodes that have failed for this or any other node. */
