@@ -15,9 +15,7 @@ import java.util.Optional;
  * The replicated instruction to erase the values of a key up to a version number. Immutable.
  *
  * <p>It is the content of an internal key, which is signed and replicated like any other. Earlier
- * releases take that key for instance metadata, so they hide it, store it and pass it on. The
- * number is part of the content, so signing the marker again under a higher version erases nothing
- * more.
+ * releases take that key for instance metadata, so they hide it, store it and pass it on.
  *
  * @param key the purged key
  * @param number the highest version number to erase, normally that of the key's deletion

@@ -120,13 +120,18 @@ public final class Purges {
 
   /**
    * Applies all stored markers and the length of the history, also to products that the node has
-   * left. Reads every history file.
+   * left.
+   *
+   * @param trims whether to apply the length of the history, which reads every history file
    */
-  public void sweep() throws InterruptedException {
+  public void sweep(boolean trims) throws InterruptedException {
     for (String product : store.files().storedProducts()) {
       try {
         for (String name : store.files().namesOfRecords(product)) {
-          sweep(new Key(product, name));
+          Key key = new Key(product, name);
+          if (trims || PurgeMarker.isKey(key)) {
+            sweep(key);
+          }
         }
       } catch (StoreException e) {
         store.notice("cannot search " + product + " for values to erase: " + e.getMessage());

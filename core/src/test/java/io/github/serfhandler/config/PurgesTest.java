@@ -184,11 +184,11 @@ class PurgesTest {
           apply(start(10, update.equals(marker) ? random.nextInt(10) : -1), update);
         }
       } catch (Crash e) {
-        start(10).purges().sweep();
+        start(10).purges().sweep(/* trims= */ true);
       }
     }
     if (isOlderRelease) {
-      start(10).purges().sweep();
+      start(10).purges().sweep(/* trims= */ true);
     }
 
     assertThat(grep(SECRET)).isEmpty();
@@ -248,7 +248,7 @@ class PurgesTest {
         assertThatThrownBy(() -> purge(node, forged, isSubscribed))
             .isInstanceOf(RejectedException.class);
       }
-      node.purges().sweep();
+      node.purges().sweep(/* trims= */ true);
       assertThat(grep(SECRET)).hasSize(isSubscribed ? 2 : 1);
       var unused = node.store().forget("product1");
     }
@@ -295,7 +295,7 @@ class PurgesTest {
   void appliesOnlyALoweredHistoryToStoredVersions() throws Exception {
     apply(start(10), update(1, SECRET), update(2, SECRET + 2), deletion(3));
     for (int history : List.of(10, 2, 1, 0)) {
-      start(history).purges().sweep();
+      start(history).purges().sweep(/* trims= */ true);
       assertThat(start(10).store().history(SECURITY)).hasSize(Math.min(3, history + 1));
     }
     assertThat(grep(SECRET)).isEmpty();
@@ -308,11 +308,11 @@ class PurgesTest {
     try {
       apply(start(0, steps), update(2, "published"));
     } catch (Crash e) {
-      start(0).purges().sweep();
+      start(0).purges().sweep(/* trims= */ true);
     }
     assertThat(grep(SECRET)).isEmpty();
     stage(start(0), update(3, "staged"));
-    start(0).purges().sweep();
+    start(0).purges().sweep(/* trims= */ true);
     assertThat(conf.resolve(FILE)).content().contains("staged");
     start(0).giveBack(SECURITY, "");
     assertThat(conf.resolve(FILE)).content().contains("published");

@@ -31,7 +31,7 @@ final class PurgeModule implements AgentModule {
     purges.retry();
     if (!isSwept) {
       try {
-        purges.sweep();
+        purges.sweep(/* trims= */ true);
         isSwept = true;
       } catch (StoreException e) { // The unreadable directory is reported for each product.
         Daemon.LOG.log(System.Logger.Level.DEBUG, String.valueOf(e.getMessage()));

@@ -137,7 +137,9 @@ final class ForkedNode implements LocalNode {
     try {
       // This check keeps nodes without configuration from loading the classes of the store.
       if (Files.exists(confDir().resolve(StateFile.FOLDER).resolve("config"))) {
-        replica().purges().sweep();
+        replica()
+            .purges()
+            .sweep(settings.value(SettingsTable.CONFIG_HISTORY) < ConfigStore.DEFAULT_HISTORY);
       }
     } catch (StoreException e) {
       log.log(System.Logger.Level.WARNING, String.valueOf(e.getMessage()));

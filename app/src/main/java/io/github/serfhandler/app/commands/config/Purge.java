@@ -56,7 +56,7 @@ final class Purge {
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-  /** How far signing a marker again may have raised its version above its number. */
+  /** How far a marker's version may exceed its number, after replacing an invalid marker. */
   private static final int MAX_RENEWALS = 1000;
 
   private record Result(String word, String reason) {
