@@ -6,6 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -17,8 +18,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -197,5 +200,31 @@ class StoredWritesIT {
             assertThat(run("status --json", "").out())
                 .contains("product_without_nodes", "did you mean shop?"));
     assertThat(temp.resolve("a/shopp/db.json")).exists();
+  }
+
+  @Test
+  void concurrentCommandsOnOneNodeEachGetAVersion() throws Exception {
+    List<FutureTask<Run>> commands = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      Path file = Files.writeString(temp.resolve("race" + i + ".json"), "{\"a\": " + i + "}");
+      commands.add(
+          new FutureTask<>(
+              () ->
+                  Run.of(
+                      "config",
+                      "publish",
+                      "shop",
+                      "race",
+                      file.toString(),
+                      "--json",
+                      "--config=" + temp.resolve("a.yml"))));
+    }
+    commands.forEach(command -> new Thread(command).start());
+    List<Long> versions = new ArrayList<>();
+    for (FutureTask<Run> command : commands) {
+      command.get().assertDone();
+      versions.add(JsonValue.parse(command.get().out()).required("version").asLong());
+    }
+    assertThat(versions).containsExactlyInAnyOrder(1L, 2L, 3L, 4L, 5L, 6L);
   }
 }

@@ -94,7 +94,10 @@ public final class LocalPublisher {
     Update signed = signer.apply(update);
     broadcaster.requireSendable(signed);
     UpdateResult result;
-    try {
+    try (VersionClaim claim = new VersionClaim(replica.store())) {
+      if (claim.acquire(signed).isPresent()) {
+        return publish(key, content, condition, origin); // Another publisher came first.
+      }
       result = replica.apply(signed, origin);
     } catch (StoreException e) {
       if (replica.store().hasRecord(key)) {

@@ -22,9 +22,12 @@ import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.config.publish.VersionClaim;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.FreeText;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -222,11 +225,37 @@ public final class Publication {
   }
 
   private int send(Plan plan) throws InterruptedException {
-    InstantPublication publication =
-        new InstantPublication(invocation, cluster, local, plan.update, name(plan), plan.storage);
-    return plan.isUnchanged
-        ? publication.confirm()
-        : publication.send(base, plan.answers.statuses().keySet());
+    try (VersionClaim claim = new VersionClaim(local.store())) {
+      InstantPublication publication =
+          new InstantPublication(
+              invocation, cluster, local, claimed(plan, claim), name(plan), plan.storage);
+      return plan.isUnchanged
+          ? publication.confirm()
+          : publication.send(base, plan.answers.statuses().keySet());
+    }
+  }
+
+  /** Returns the planned update, under a higher number if another publisher has taken its own. */
+  private Update claimed(Plan plan, VersionClaim claim) throws InterruptedException {
+    Update update = plan.update;
+    if (plan.isUnchanged
+        || invocation.given(VERSION).isPresent()
+        || !plan.answers.responding().contains(cluster.self())
+        || !Files.isDirectory(local.store().folder().resolve(StateFile.FOLDER))) {
+      return update;
+    }
+    while (true) {
+      Optional<Version> taken = claim.acquire(update);
+      if (taken.isEmpty()) {
+        return update;
+      }
+      NextVersion next = new NextVersion(update.key(), taken, -1, false);
+      base.ifPresent(next::checkBase);
+      if (imported != null && !invocation.value(FORCE)) {
+        imported.checkReplaces(taken.get());
+      }
+      update = cluster.sign(update.withNumber(next.number()), plan.answers);
+    }
   }
 
   /**

@@ -13,6 +13,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.config.publish.VersionClaim;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -30,6 +31,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -501,5 +503,28 @@ class KeyWriterTest {
     long unrelated = modifyIndex("other");
     assertThat(send("DELETE", "shop/?recurse", "").body()).isEqualTo("true");
     assertThat(watch.get(60, SECONDS)).isGreaterThan(unrelated);
+  }
+
+  @Test
+  void aCasDoesNotUseTheNumberThatACommandIsPublishing() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    String path = "shop/db?cas=" + modifyIndex("shop/db");
+    Update command = Update.of(new Key("shop", "db"), 2, JsonObject.EMPTY);
+    FutureTask<String> cas = new FutureTask<>(() -> put(path, "{'a': 2}"));
+    try (VersionClaim claim = new VersionClaim(store)) {
+      assertThat(claim.acquire(command)).isEmpty();
+      assertThat(put("shop/other", "{}")).isEqualTo("true");
+      new Thread(cas).start();
+      await()
+          .until(
+              () ->
+                  cas.isDone()
+                      || Thread.getAllStackTraces().values().stream()
+                          .flatMap(Arrays::stream)
+                          .anyMatch(
+                              frame -> frame.getClassName().equals(VersionClaim.class.getName())));
+      var unused = store.apply(command, "test");
+      assertThat(cas.get(60, SECONDS)).isEqualTo("false");
+    }
   }
 }
