@@ -1,0 +1,342 @@
+package io.github.serfhandler.app.faults;
+
+import static io.github.serfhandler.app.faults.HistoryClients.pick;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.PackagedProgram;
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.testkit.SerfCluster;
+import io.github.serfhandler.testkit.SerfNode;
+import io.github.serfhandler.testkit.SerfOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Checks that one daemon's keys and registrations are linearizable while its disk fails, its
+ * settings are reloaded and it is killed. After each round, a second node and the Serf tags must
+ * agree with it.
+ *
+ * <p>{@code -Dfaults.operations=N} sets the length, with at least one kill and one disk fault per
+ * 500 operations. To narrow down a failure, {@code -Dfaults.types=SERVICES,KILL} selects some of
+ * the {@link Type}s. The seed chooses the settings, operations and faults, but not their timing.
+ */
+class HistoryIT {
+  private static final int OPERATIONS_PER_FAULT = 500;
+  private static final int CLIENTS_PER_API = 4;
+  private static final int ROUNDS_PER_CLUSTER = 6;
+
+  /** Parts of the content of any file, a directory, a registration, a drain and a key. */
+  private static final List<String> SYNCED = List.of("", "DIRECTORY", "\"ID\"", "\"p/s", "value");
+
+  private static final List<String> STATE_FILES =
+      List.of("registrations.", "drained.json", "drain-", "/k0", "/kv.");
+
+  /** The kinds of clients and faults. */
+  private enum Type {
+    KEYS,
+    SERVICES,
+    COMMANDS,
+    DISK,
+    RELOAD,
+    KILL
+  }
+
+  private interface Client {
+    /** Performs an operation, and returns false if its result is not known. */
+    boolean step(Random random) throws IOException;
+  }
+
+  @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension final Programs programs = new Programs();
+  @TempDir Path temp;
+
+  private final Set<Type> types = types(System.getProperty("faults.types", ""));
+  private final Map<String, Integer> completed = new TreeMap<>();
+  private int operations;
+  private int kills;
+  private int reloads;
+
+  private static Set<Type> types(String names) {
+    return names.isEmpty()
+        ? EnumSet.allOf(Type.class)
+        : Stream.of(names.split(",")).map(Type::valueOf).collect(Collectors.toSet());
+  }
+
+  @Fault("concurrent clients during disk faults, reloads and SIGKILL")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void keepsWhatItHasAcknowledged(Trial trial) throws Exception {
+    int wanted = Integer.getInteger("faults.operations", trial.rounds(5_000, 25_000));
+    InjectedFaults faults = new InjectedFaults(programs, temp);
+    BooleanSupplier isDone =
+        () ->
+            operations >= wanted
+                && (!types.contains(Type.KILL) || kills >= wanted / OPERATIONS_PER_FAULT)
+                && (!types.contains(Type.DISK) || faults.hits() >= wanted / OPERATIONS_PER_FAULT);
+    for (int number = 0; !isDone.getAsBoolean(); number++) {
+      Cluster cluster = new Cluster(number, faults, trial.random());
+      cluster.verify();
+      int before = operations;
+      for (int i = 0; i < ROUNDS_PER_CLUSTER && !isDone.getAsBoolean(); i++) {
+        cluster.runRound();
+        cluster.verify();
+        operations = before + cluster.clients.operations();
+      }
+      cluster.stop();
+      trial.report(
+          "%d operations %s, %d kills, %d disk faults, %d reloads; all histories linearizable",
+          operations, completed, kills, faults.hits(), reloads);
+      System.out.println(trial.result());
+    }
+  }
+
+  /** Two nodes with random settings. Clients and faults affect only the first. */
+  private final class Cluster {
+    private final InjectedFaults faults;
+    private final Random random;
+    private final HistoryNode first;
+    private final HistoryNode second;
+    private final OperationLog log;
+    private final HistoryClients clients;
+    private volatile boolean isRunning;
+
+    Cluster(int number, InjectedFaults faults, Random random) throws IOException {
+      this.faults = faults;
+      this.random = random;
+      this.log = new OperationLog(programs, temp);
+      String settings = "config.history: " + pick(List.of(0, 1, 10), random) + "\n";
+      if (random.nextBoolean()) {
+        SigningKey.Pair key = SigningKey.generate("ops");
+        HistoryNode.writePrivate(temp.resolve("ops.key"), key.text());
+        settings +=
+            "config.trusted: ['%s']\nconfig.signing_key_file: %s\n"
+                .formatted(key.publicKey(), temp.resolve("ops.key"));
+      }
+      boolean usesJournal = random.nextBoolean();
+      System.out.println(settings.replace("\n", ", ") + "journal: " + usesJournal);
+      List<SerfNode> nodes =
+          serf.startJoined(
+              Stream.of("a" + number, "b" + number)
+                  .map(
+                      name -> SerfOptions.named(name).withProfile("local").withTag("products", "p"))
+                  .toList());
+      String services =
+          HistoryClients.CONFIGURED.stream()
+              .map(name -> "{name: " + name + ", port: 80}")
+              .collect(Collectors.joining(", ", "services: [", "]"));
+      first = new HistoryNode(nodes.get(0), programs, temp, settings + services, faults::preload);
+      second = new HistoryNode(nodes.get(1), programs, temp, settings, process -> {});
+      clients = new HistoryClients(first, log, temp);
+      awaitStart();
+      if (usesJournal) {
+        registerLargeService();
+      }
+    }
+
+    /** Makes the file of the registrations so large that changes go to its journal. */
+    private void registerLargeService() {
+      String body =
+          """
+          {"Name": "large", "Port": 80, "Meta": {%s}}
+          """
+              .formatted(
+                  IntStream.range(0, 36)
+                      .mapToObj(i -> "\"m%d\": \"%s\"".formatted(i, "x".repeat(500)))
+                      .collect(Collectors.joining(",")));
+      assertThat(first.send("PUT", "agent/service/register", body))
+          .isEqualTo(new HistoryNode.Reply(200, ""));
+    }
+
+    void runRound() throws Exception {
+      List<Client> all = new ArrayList<>();
+      if (types.contains(Type.KEYS)) {
+        all.addAll(Collections.<Client>nCopies(CLIENTS_PER_API, clients::useKeys));
+      }
+      if (types.contains(Type.SERVICES)) {
+        all.addAll(Collections.<Client>nCopies(CLIENTS_PER_API, clients::useServices));
+      }
+      if (types.contains(Type.COMMANDS)) {
+        all.addAll(List.<Client>of(clients::publish, clients::drain));
+      }
+      ExecutorService threads = Executors.newCachedThreadPool();
+      List<Future<?>> running = new ArrayList<>();
+      isRunning = true;
+      try {
+        for (Client client : all) {
+          Random own = new Random(random.nextLong());
+          running.add(threads.submit(() -> run(client, own)));
+        }
+        for (int i = 3 + random.nextInt(5); i > 0; i--) {
+          causeFaults(/* isLast= */ i == 1);
+        }
+      } finally {
+        isRunning = false;
+        threads.shutdown();
+      }
+      for (Future<?> client : running) {
+        client.get();
+      }
+    }
+
+    private void run(Client client, Random own) {
+      try {
+        boolean isUp = true;
+        while (isRunning) {
+          // Each write to a dead daemon would be one more that the checker has to place.
+          isUp = isUp ? client.step(own) : first.get("agent/services").status() == 200;
+          Moment.within(Duration.ofMillis(isUp ? 5 : 100), own);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private void causeFaults(boolean isLast) throws IOException, InterruptedException {
+      for (int i = 0; i < 2; i++) {
+        faults.disarm();
+        if (types.contains(Type.DISK)) {
+          // After a second, tag updates stop waiting for the disk.
+          Duration stall = Duration.ofMillis(pick(List.of(0, 20, 20, 100, 100, 1500), random));
+          boolean fails = random.nextInt(3) > 0 || stall.isZero();
+          faults.disturbSyncs(1 + random.nextInt(2), pick(SYNCED, random), stall, fails);
+        }
+        Moment.within(Duration.ofMillis(1500), random);
+      }
+      clients.epoch.incrementAndGet();
+      if (types.contains(Type.RELOAD) && random.nextInt(4) == 0) {
+        first.reload();
+        reloads++;
+        Moment.within(Duration.ofMillis(500), random);
+      }
+      if (types.contains(Type.KILL) && (!isLast || random.nextBoolean())) {
+        kill();
+        isRunning = !isLast; // Later writes could hide what the kill has lost.
+        first.start();
+        awaitStart();
+      }
+      faults.disarm();
+      clients.epoch.incrementAndGet();
+    }
+
+    private void kill() throws IOException, InterruptedException {
+      PackagedProgram daemon = first.daemon();
+      if (random.nextInt(4) > 0) {
+        faults.killAfterWriting(
+            random.nextInt(3) == 0 ? "announced.json" : pick(STATE_FILES, random));
+        boolean unused = daemon.process().waitFor(1500, TimeUnit.MILLISECONDS);
+      }
+      daemon.process().destroyForcibly();
+      assertThat(daemon.status()).isEqualTo(137);
+      assertThat(daemon.err()).doesNotContain("internal error");
+      log.killed();
+      faults.disarm();
+      kills++;
+    }
+
+    private void awaitStart() {
+      Waiting.until(
+          "the daemon",
+          () -> {
+            reviveSerf();
+            assertThat(first.get("kv/?keys").status()).isEqualTo(200);
+          });
+    }
+
+    /** The Serf agent can crash when a client of its event stream is killed. */
+    private void reviveSerf() {
+      if (!first.serf.isRunning()) {
+        assertThat(first.serf.log()).contains("send on closed channel");
+        first.serf.restart();
+        first.serf.join(second.serf);
+      }
+    }
+
+    void verify() throws IOException {
+      Waiting.until(
+          "the agreement of both nodes and the tags",
+          () -> {
+            reviveSerf();
+            assertServicesAgree();
+            assertThat(HistoryClients.keysOf(second)).isEqualTo(HistoryClients.keysOf(first));
+          });
+      clients.readAll();
+      log.assertLinearizable();
+    }
+
+    private void assertServicesAgree() {
+      Map<String, String> registered = new TreeMap<>();
+      Set<String> entries = new TreeSet<>();
+      Set<String> down = new TreeSet<>();
+      for (JsonValue service : first.get("agent/services").json().asObject().members().values()) {
+        String name = service.required("Service").asText();
+        // After a drain, a service returns to rotation only with its next report.
+        var unused = first.send("PUT", "agent/check/pass/ttl" + name, "");
+        boolean isUp = first.get("agent/health/service/name/" + name).status() == 200;
+        String entry = "p/" + name + ":" + service.required("Port").asLong();
+        registered.put(name, HistoryClients.describe(service) + (isUp ? "" : " down"));
+        entries.add(entry);
+        if (!isUp) {
+          down.add(entry);
+        }
+      }
+      assertThat(tag("svc")).as("the tag svc").isEqualTo(entries);
+      assertThat(tag("down")).as("the tag down").isEqualTo(down);
+      assertThat(catalog(first)).as("the first node's catalog").isEqualTo(registered);
+      assertThat(catalog(second)).as("the second node's catalog").isEqualTo(registered);
+    }
+
+    private Set<String> tag(String name) {
+      try (SerfClient client =
+          SerfClient.open(SerfClientOptions.builder().address(first.serf.rpc()).build())) {
+        return new TreeSet<>(new ServiceTags(client.stats().tags()).entries(name));
+      }
+    }
+
+    private Map<String, String> catalog(HistoryNode node) {
+      Map<String, String> found = new TreeMap<>();
+      for (String name : node.get("catalog/services").json().asObject().members().keySet()) {
+        for (JsonValue one : node.get("health/service/" + name).json().asArray()) {
+          String state = one.required("Checks").compact().contains("\"critical\"") ? " down" : "";
+          found.merge(
+              name, HistoryClients.describe(one.required("Service")) + state, String::concat);
+        }
+      }
+      return found;
+    }
+
+    void stop() {
+      clients.completed().forEach((kind, count) -> completed.merge(kind, count, Integer::sum));
+      for (HistoryNode node : List.of(first, second)) {
+        assertThat(node.daemon().terminate()).isZero();
+        node.serf.kill();
+      }
+    }
+  }
+}

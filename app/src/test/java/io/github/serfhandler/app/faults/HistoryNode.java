@@ -1,0 +1,120 @@
+package io.github.serfhandler.app.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.PackagedProgram;
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testkit.FreePort;
+import io.github.serfhandler.testkit.SerfNode;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** A node of {@link HistoryIT}. Any thread may send requests and run commands. */
+final class HistoryNode {
+  private static final String TOKEN = "example-token-of-this-test";
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(Runnable::run).build();
+
+  /** An HTTP response, whose status is 0 if none has arrived. */
+  record Reply(int status, String body) {
+    JsonValue json() {
+      assertThat(status).as(body).isEqualTo(200);
+      return JsonValue.parse(body);
+    }
+  }
+
+  final SerfNode serf;
+  private final Programs programs;
+  private final Path file;
+  private final String address;
+  private final String settings;
+  private final Consumer<ProcessBuilder> changes;
+  private PackagedProgram daemon;
+
+  HistoryNode(
+      SerfNode serf, Programs programs, Path temp, String more, Consumer<ProcessBuilder> changes)
+      throws IOException {
+    this.serf = serf;
+    this.programs = programs;
+    this.changes = changes;
+    this.file = temp.resolve(serf.name() + ".yml");
+    this.address = serf.host() + ":" + FreePort.find();
+    this.settings =
+        """
+        rpc.addr: %s
+        conf_dir: %s
+        api.listen: %s
+        api.token: %s
+        api.kv: on
+        config.sync_max: 5s
+        %s
+        """
+            .formatted(serf.rpcAddr(), temp.resolve(serf.name()), address, TOKEN, more);
+    writePrivate(file, settings);
+    this.daemon = programs.start(changes, "agent", "--config=" + file);
+  }
+
+  static void writePrivate(Path file, String text) throws IOException {
+    Path next = Files.createTempFile(file.getParent(), "next", "");
+    Files.move(Files.writeString(next, text), file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  PackagedProgram daemon() {
+    return daemon;
+  }
+
+  void start() {
+    daemon = programs.start(changes, "agent", "--config=" + file);
+  }
+
+  /** Changes a setting, and waits until the daemon has reloaded. */
+  void reload() throws IOException {
+    long before = reloads();
+    writePrivate(file, settings + "handlers.timeout: " + (100 + before) + "s\n");
+    PackagedProgram unused = daemon.signal("HUP");
+    Waiting.until("the reload", () -> assertThat(reloads()).isGreaterThan(before));
+  }
+
+  private long reloads() {
+    return daemon.err().lines().filter(line -> line.contains("settings reloaded")).count();
+  }
+
+  Run command(String... words) {
+    return Run.of(
+        Stream.concat(Stream.of(words), Stream.of("--config=" + file)).toArray(String[]::new));
+  }
+
+  Reply get(String path) {
+    return send("GET", path, "");
+  }
+
+  Reply send(String method, String path, String body) {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + address + "/v1/" + path))
+            .header("X-Consul-Token", TOKEN)
+            .timeout(Duration.ofMinutes(1))
+            .method(method, HttpRequest.BodyPublishers.ofString(body))
+            .build();
+    try {
+      HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+      return new Reply(response.statusCode(), response.body());
+    } catch (IOException e) {
+      return new Reply(0, e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted during " + request, e);
+    }
+  }
+}
