@@ -2,6 +2,7 @@ package io.github.serfhandler.files;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -143,12 +144,26 @@ public final class BackgroundWriter implements AutoCloseable {
     }
   }
 
-  /** Completes the requested writes, unless one in progress takes more than a few seconds. */
+  /**
+   * Completes the requested writes. If one takes more than a few seconds, logs a warning instead.
+   */
   @Override
   public void close() {
-    WorkerThread.closeAll(List.of(worker), CLOSE_TIMEOUT);
-    if (!worker.isAlive()) {
+    close(CLOSE_TIMEOUT);
+  }
+
+  void close(Duration timeout) {
+    WorkerThread.closeAll(List.of(worker), timeout);
+    if (worker.isAlive()) {
+      log.log(Level.WARNING, abandoned(name));
+    } else {
       long unused = step();
     }
+  }
+
+  /** Returns the warning for writes for which a shutdown or reload has stopped waiting. */
+  public static String abandoned(String name) {
+    return "abandoning the pending writes of %s: the disk does not respond, so the latest changes may be lost; check the disk"
+        .formatted(name);
   }
 }

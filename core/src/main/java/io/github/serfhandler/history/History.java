@@ -1,6 +1,7 @@
 package io.github.serfhandler.history;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
@@ -245,6 +246,9 @@ public final class History implements AutoCloseable {
     confDir = null;
     try {
       worker.join(Duration.ofSeconds(5));
+      if (worker.isAlive()) {
+        LOG.log(Level.WARNING, BackgroundWriter.abandoned("history"));
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

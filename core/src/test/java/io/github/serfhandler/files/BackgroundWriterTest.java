@@ -3,6 +3,7 @@ package io.github.serfhandler.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.testing.RecordingLog;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -17,8 +18,8 @@ class BackgroundWriterTest {
   private final Semaphore disk = new Semaphore(0);
   private final AtomicInteger state = new AtomicInteger();
   private final List<Integer> written = new CopyOnWriteArrayList<>();
-  private final BackgroundWriter writer =
-      new BackgroundWriter("test", this::write, new RecordingLog());
+  private final RecordingLog log = new RecordingLog();
+  private final BackgroundWriter writer = new BackgroundWriter("test", this::write, log);
 
   private void write() {
     int value = state.get();
@@ -43,6 +44,7 @@ class BackgroundWriterTest {
     disk.release(2);
     writer.close();
     assertThat(written).containsExactly(1, 1001);
+    assertThat(log.lines()).isEmpty();
   }
 
   @Test
@@ -60,5 +62,18 @@ class BackgroundWriterTest {
     disk.release(1);
     change();
     assertThat(written).containsExactly(1);
+  }
+
+  @Test
+  void namesTheWritesThatItAbandons() throws InterruptedException {
+    writer.start();
+    change();
+    begun.acquire();
+    writer.close(Duration.ZERO);
+    disk.release();
+    assertThat(log.lines())
+        .singleElement()
+        .asString()
+        .startsWith("WARNING abandoning the pending writes of test:");
   }
 }
