@@ -5,6 +5,7 @@ import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -40,6 +41,9 @@ public final class FileStore {
   private final Consumer<String> warnings;
   private final Set<Path> warned = ConcurrentHashMap.newKeySet();
   private final TempFiles temps;
+
+  /** The directories whose last sync has failed, although their file system supports it. */
+  private final Set<Path> unsynced = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a store.
@@ -95,6 +99,34 @@ public final class FileStore {
       Directories.sync(SafePath.parent(file.toAbsolutePath()));
     } catch (IOException e) {
       throw new StoreException(StoreException.CANNOT_WRITE, file, e);
+    }
+  }
+
+  void syncDirectory(Path directory) throws IOException {
+    try {
+      Directories.sync(directory);
+      unsynced.remove(directory);
+    } catch (IOException e) {
+      if (StoreException.isDiskFault(e)) {
+        unsynced.add(directory);
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Requires that the completed writes in a directory are durable. A write only warns if it cannot
+   * sync the directory, because the file has been replaced by then. This method repeats that sync.
+   */
+  public void requireSynced(Path directory) {
+    try {
+      for (Path failed : unsynced) {
+        if (Files.exists(failed) && Files.isSameFile(failed, directory)) {
+          syncDirectory(failed);
+        }
+      }
+    } catch (IOException e) {
+      throw new StoreException("cannot sync", directory, e);
     }
   }
 

@@ -181,6 +181,11 @@ public final class StateFile {
     return latest;
   }
 
+  /** Returns whether the file has the latest text, which may not be synced yet. */
+  public boolean isWritten() {
+    return latest.equals(last);
+  }
+
   /** Deletes the file, if it exists. */
   public void remove() {
     DiskAccess.check(file);

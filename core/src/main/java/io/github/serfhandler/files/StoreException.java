@@ -8,6 +8,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * A file could not be read or written. Unless the message says otherwise, the file is unchanged. A
@@ -74,6 +75,13 @@ public final class StoreException extends RuntimeException {
       return "; free some space there (df, df -i)";
     }
     return "";
+  }
+
+  /** Returns whether an error is EIO, ENOSPC or EROFS, of which Java provides only the text. */
+  static boolean isDiskFault(IOException e) {
+    String reason = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
+    return Stream.of("input/output", "i/o error", "no space", "read-only")
+        .anyMatch(reason::contains);
   }
 
   /** Returns whether the cause is a denied permission. */

@@ -103,7 +103,7 @@ public final class WriteBatch {
       // Remove the entry before syncing, so that a concurrent change is synced again.
       if (unsynced.remove(directory)) {
         try {
-          Directories.sync(directory);
+          store.syncDirectory(directory);
         } catch (IOException e) {
           // The changes are in place; some network file systems cannot sync a directory.
           store.warnOnce(directory, "cannot be synced to the disk: " + e.getMessage());

@@ -31,13 +31,16 @@ import io.github.serfhandler.util.http.ServerResponse;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -156,7 +159,7 @@ public final class RegistrationApi implements AutoCloseable {
   /** Adds the endpoints that change something. */
   public void addChangesTo(Routes server) {
     server.route("PUT", "/v1/agent/service/register", checked(this::register));
-    server.route("PUT", "/v1/agent/service/deregister/", change(this::deregister));
+    server.route("PUT", "/v1/agent/service/deregister/", removal(this::deregister));
     server.route(
         "PUT",
         "/v1/agent/service/maintenance/",
@@ -164,7 +167,7 @@ public final class RegistrationApi implements AutoCloseable {
     server.route(
         "PUT", "/v1/agent/maintenance", afterLoadingDrains(change(this::setNodeMaintenance)));
     server.route("PUT", "/v1/agent/check/register", change(this::registerCheck));
-    server.route("PUT", "/v1/agent/check/deregister/", change(this::removeCheck));
+    server.route("PUT", "/v1/agent/check/deregister/", removal(this::removeCheck));
     server.route("PUT", "/v1/agent/check/pass/", report(HealthStatus.PASSING));
     server.route("PUT", "/v1/agent/check/warn/", report(HealthStatus.WARNING));
     server.route("PUT", "/v1/agent/check/fail/", report(HealthStatus.CRITICAL));
@@ -185,6 +188,25 @@ public final class RegistrationApi implements AutoCloseable {
     return checked(
         request ->
             whenServed(apply(request, change, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
+  }
+
+  /**
+   * Like {@link #change}, but the error for an unknown ID waits for the disk too. A client that
+   * repeats a removal takes that error as a confirmation.
+   */
+  private RequestHandler removal(Function<ServerRequest, Optional<HttpException>> removal) {
+    return request -> {
+      List<HttpException> unknown = new ArrayList<>(1);
+      return change(same -> removal.apply(same).ifPresent(unknown::add))
+          .handle(request)
+          .thenApply(
+              response -> {
+                if (!unknown.isEmpty()) {
+                  throw unknown.get(0);
+                }
+                return response;
+              });
+    };
   }
 
   private RequestHandler report(Change change) {
@@ -415,18 +437,18 @@ public final class RegistrationApi implements AutoCloseable {
     }
   }
 
-  private void deregister(ServerRequest request) {
+  private Optional<HttpException> deregister(ServerRequest request) {
     String id = id(request, "service");
-    if (!services.registrar().deregister(answers.registeredId(id), by(request))) {
-      throw unknownService(404, id);
-    }
+    return services.registrar().deregister(answers.registeredId(id), by(request))
+        ? Optional.empty()
+        : Optional.of(unknownService(404, id));
   }
 
-  private void removeCheck(ServerRequest request) {
+  private Optional<HttpException> removeCheck(ServerRequest request) {
     String id = id(request, "check");
-    if (!services.registrar().removeCheck(id, by(request))) {
-      throw unknownCheck(id);
-    }
+    return services.registrar().removeCheck(id, by(request))
+        ? Optional.empty()
+        : Optional.of(unknownCheck(id));
   }
 
   private void registerCheck(ServerRequest request) {

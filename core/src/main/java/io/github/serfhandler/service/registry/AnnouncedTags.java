@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>This determines who owns a service: the settings, the Serf agent whose tags announce it, or a
  * registered application. Without an API token any local user can register, and such a registration
  * must not affect the services of other owners.
+ *
+ * <p>After a crash, an entry that the file lacks would stay in the tags for good. An entry is
+ * therefore saved before it enters the tags, and stays in the file until it has left them.
  */
 final class AnnouncedTags implements RegistryWriter.Part {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -43,6 +46,21 @@ final class AnnouncedTags implements RegistryWriter.Part {
   private final RegistryWriter writer;
   private @Nullable StateFile file;
   private boolean isUnsaved;
+
+  /** The registry, which is also the lock. */
+  private final LocalServices registry;
+
+  /** The earlier entries, which the Serf agent may have until it confirms a change. */
+  private ManagedTags unconfirmed = ManagedTags.NONE;
+
+  /** What the file should contain, as of the last write. */
+  private ManagedTags latest = ManagedTags.NONE;
+
+  /** The services that are in the file, and that the write in progress keeps there. */
+  private final Set<String> saved = new HashSet<>();
+
+  /** Whether new registrations stay out of the tags until the file has been written. */
+  private boolean isWithholding;
 
   /** The services in the tags that were last read or set; null until then. */
   private @Nullable List<ServiceRegistration> announced;
@@ -64,7 +82,12 @@ final class AnnouncedTags implements RegistryWriter.Part {
    *
    * @param recorded adds to a node the services that do not fit into its tags
    */
-  AnnouncedTags(Registrations registrations, UnaryOperator<Node> recorded, RegistryWriter writer) {
+  AnnouncedTags(
+      Registrations registrations,
+      UnaryOperator<Node> recorded,
+      LocalServices registry,
+      RegistryWriter writer) {
+    this.registry = registry;
     this.writer = writer;
     this.registrations = registrations;
     this.recorded = recorded;
@@ -79,6 +102,8 @@ final class AnnouncedTags implements RegistryWriter.Part {
     file = next;
     if (isFirst) {
       own = next.read(ManagedTags.NONE, ManagedTags::parse);
+      latest = own;
+      saved.addAll(own.services());
     } else {
       save(); // This process has switched directories, so its state is newer than the file.
     }
@@ -88,13 +113,62 @@ final class AnnouncedTags implements RegistryWriter.Part {
   @Override
   public Runnable prepareWrite() {
     StateFile target = file;
-    ManagedTags state = own;
     boolean isChanged = isUnsaved;
     isUnsaved = false;
     if (target == null) {
       return () -> {};
     }
-    return isChanged ? () -> target.writeUnsynced(state.json().indented() + "\n") : target::retry;
+    latest = isChanged ? own.including(unconfirmed) : latest;
+    ManagedTags state = latest;
+    saved.retainAll(state.services());
+    return () -> {
+      if (isChanged) {
+        target.writeUnsynced(state.json().indented() + "\n");
+      } else {
+        target.retry();
+      }
+      if (target.isWritten()) {
+        written(state);
+      }
+    };
+  }
+
+  private void written(ManagedTags state) {
+    synchronized (registry) {
+      saved.addAll(state.services());
+      if (isWithholding && !isUnsaved) {
+        isWithholding = false;
+        registry.changed();
+      }
+    }
+  }
+
+  /** Starts to withhold new registrations if an entry is not saved, and returns whether it has. */
+  boolean withholdUnsaved() {
+    boolean starts = file != null && !isWithholding && !saved.containsAll(own.services());
+    isWithholding |= starts;
+    return starts;
+  }
+
+  /** Returns whether a service may only be in the service record until the disk has recovered. */
+  boolean isWithheld(Registration one, ServiceTags present) {
+    return isWithholding
+        && !one.service.configured()
+        && !saved.contains(one.endpoint())
+        && !present.entries(ServiceTags.SVC).contains(one.endpoint());
+  }
+
+  /** Ends the change that {@link #set} began. Without a confirmation, either tags may apply. */
+  void finish(boolean isConfirmed) {
+    ManagedTags both = own.including(unconfirmed);
+    if (!isConfirmed) {
+      own = both;
+    } else if (!isWithholding) {
+      unconfirmed = ManagedTags.NONE;
+      if (!both.equals(own)) {
+        save();
+      }
+    }
   }
 
   private void save() {
@@ -189,6 +263,7 @@ final class AnnouncedTags implements RegistryWriter.Part {
   void set(TagPlan plan) {
     withdrawn.retainAll(seen);
     withdrawn.addAll(own.services());
+    unconfirmed = own.including(unconfirmed);
     keep(plan.own());
     // Other nodes may query down reasons before the next discovery pass.
     setAnnounced(plan.tags().node());

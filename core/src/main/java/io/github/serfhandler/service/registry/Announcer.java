@@ -334,6 +334,7 @@ final class Announcer {
     ServiceTags present = withOtherTags(actual);
     StateReport report = report();
     Map<Registration, TagPlan.State> states = states(report);
+    boolean usesRecord = record != null && record.isEnabled() && !hasLegacyNodes;
     List<TagPlan.Candidate> services = new ArrayList<>();
     Map<String, SharedAddress> addresses = addresses(states);
     states.forEach(
@@ -350,7 +351,9 @@ final class Announcer {
           services.add(
               new TagPlan.Candidate(
                   one.resolved(),
-                  announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
+                  announcedIn(one) > 0 || (usesRecord && tags.isWithheld(one, present))
+                      ? TagPlan.State.PENDING
+                      : state,
                   !one.isWithoutToken()));
         });
     Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());

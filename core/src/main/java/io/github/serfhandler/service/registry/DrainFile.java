@@ -142,6 +142,26 @@ final class DrainFile {
     }
   }
 
+  private void writeDetails(DrainedServices drains) {
+    Map<String, String> texts = new TreeMap<>();
+    Map<String, String> users = new TreeMap<>();
+    drains
+        .drains()
+        .forEach(
+            (entry, drain) -> {
+              texts.put(entry, drain.reason());
+              users.put(entry, drain.owner().text());
+            });
+    texts.values().removeIf(String::isEmpty);
+    if (!texts.isEmpty() || reasons.toFile().exists()) {
+      var unused = write(reasons, texts);
+    }
+    users.values().removeIf(Owner.TRUSTED.text()::equals);
+    if (!users.isEmpty() || owners.toFile().exists()) {
+      var unused = write(owners, users);
+    }
+  }
+
   private WriteResult write(Path to, Map<String, String> texts) {
     JsonObject.Builder json = JsonObject.builder();
     texts.forEach(json::put);
@@ -164,23 +184,9 @@ final class DrainFile {
       DrainedServices present = changed().orElse(known);
       DrainedServices next = change.apply(present);
       Map<String, String> times = new TreeMap<>();
-      Map<String, String> texts = new TreeMap<>();
-      Map<String, String> users = new TreeMap<>();
-      next.drains()
-          .forEach(
-              (entry, drain) -> {
-                times.put(entry, drain.since().toString());
-                texts.put(entry, drain.reason());
-                users.put(entry, drain.owner().text());
-              });
-      texts.values().removeIf(String::isEmpty);
-      if (!texts.isEmpty() || reasons.toFile().exists()) {
-        var unused = write(reasons, texts);
-      }
-      users.values().removeIf(Owner.TRUSTED.text()::equals);
-      if (!users.isEmpty() || owners.toFile().exists()) {
-        var unused = write(owners, users);
-      }
+      next.drains().forEach((entry, drain) -> times.put(entry, drain.since().toString()));
+      // A drain keeps its reason and owner until it has left the main file.
+      writeDetails(present.withChanges(DrainedServices.NONE, next));
       if (write(file, times) == WriteResult.UNCHANGED) {
         // Touch the file to tell the daemon that a service was restarted or that a reason has
         // changed.

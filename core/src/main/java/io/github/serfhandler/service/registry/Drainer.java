@@ -68,7 +68,7 @@ public final class Drainer {
     return writer.isBusy()
         ? CompletableFuture.completedFuture(null)
         : writer
-            .saving(() -> writer.changed(drains))
+            .saving(drains::reload)
             .completeOnTimeout(null, LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .exceptionally(unsaved -> null);
   }
@@ -229,7 +229,8 @@ public final class Drainer {
             registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
         drains.add(List.of(entry), reason, announcer.report().known(), by);
       } else {
-        requireMayChange(found.name(), by); // This also ends drains that cover all ports.
+        // This also ends a drain of all ports, which may apply to instances of other owners.
+        requireMayChange(drains.coversAllPorts(found) ? found.name() : found.endpoint(), by);
         drains.remove(found, by);
       }
     }

@@ -23,19 +23,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks and persists which local services are drained, since when, and why. Used under the lock of
- * {@link LocalServices}, except for the action that {@link #prepareWrite} returns. Other processes
- * may change the file at the same time, because each write applies only the differences since the
- * last one.
+ * {@link LocalServices}, except for a {@link Write}. Other processes may change the file at the
+ * same time, because each write applies only the differences since the last one.
  *
  * <p>A drain of one port follows its service to a new port or address. An undrained service returns
  * to rotation only after its next successful check, because it may have been restarted since the
  * last results.
  */
-final class Drains implements RegistryWriter.Part {
+final class Drains {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** Maximum number of drains kept for services that are gone but may return. */
@@ -61,7 +61,7 @@ final class Drains implements RegistryWriter.Part {
   private boolean isFailing;
 
   private final Object lock;
-  private final RegistryWriter writer;
+  private final Runnable requestWrite;
   private @Nullable DrainFile file;
   private Instant opened = Instant.MIN;
   private long commandedAt;
@@ -76,9 +76,9 @@ final class Drains implements RegistryWriter.Part {
       Clock clock,
       LongSupplier nanoTime,
       LocalServices services,
-      RegistryWriter writer) {
+      Runnable requestWrite) {
     this.lock = services;
-    this.writer = writer;
+    this.requestWrite = requestWrite;
     this.registrations = registrations;
     this.clock = clock;
     this.nanoTime = nanoTime;
@@ -108,7 +108,7 @@ final class Drains implements RegistryWriter.Part {
       }
       if (!drained.equals(found)) {
         isUnsaved = true;
-        writer.changed(this);
+        requestWrite.run();
       }
     }
     saved = found;
@@ -219,6 +219,11 @@ final class Drains implements RegistryWriter.Part {
         .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
+  /** Returns whether a drain covers all ports of a service. */
+  boolean coversAllPorts(Registration service) {
+    return drained.entries().stream().map(registrations::full).anyMatch(service.name()::equals);
+  }
+
   boolean isByOperator(String entry) {
     Drain drain = drained.drains().get(entry);
     return drain != null && drain.owner().equals(Owner.OPERATOR);
@@ -267,21 +272,52 @@ final class Drains implements RegistryWriter.Part {
     return commandedAt;
   }
 
-  /**
-   * Saves the changes of this process, and loads those of other processes. Also recreates the file
-   * if it was deleted.
-   */
-  @Override
-  public Runnable prepareWrite() {
-    DrainFile target = file;
-    DrainedServices base = saved;
-    DrainedServices own = drained;
-    boolean isChanged = isUnsaved;
-    isUnsaved = false;
-    return target == null ? () -> {} : () -> write(target, base, own, isChanged);
+  /** Makes the next write load the changes of other processes. */
+  void reload() {
+    requestWrite.run();
   }
 
-  private void write(
+  Write prepareWrite() {
+    Write write = new Write();
+    isUnsaved = false;
+    return write;
+  }
+
+  /**
+   * Saves the changes of this process, and loads those of other processes. Also recreates the file
+   * if it was deleted. Confined to the writing thread.
+   */
+  final class Write {
+    private final @Nullable DrainFile target = file;
+    private final boolean isChanged = isUnsaved;
+    private DrainedServices base = saved;
+    private DrainedServices own = drained;
+
+    Stream<String> added() {
+      return own.entries().stream().filter(entry -> !base.entries().contains(entry));
+    }
+
+    Stream<String> removed() {
+      return base.entries().stream().filter(entry -> !own.entries().contains(entry));
+    }
+
+    /** Saves the new and changed drains, and leaves those that have ended in the file. */
+    void saveAdditions() {
+      if (target != null) {
+        DrainedServices both = base.withChanges(DrainedServices.NONE, own);
+        base = write(target, base, both, /* isChanged= */ false);
+        own = base.withChanges(both, own);
+      }
+    }
+
+    void saveAll() {
+      if (target != null) {
+        base = write(target, base, own, isChanged);
+      }
+    }
+  }
+
+  private DrainedServices write(
       DrainFile target, DrainedServices base, DrainedServices own, boolean isChanged) {
     boolean isLost = target.isLost();
     Optional<DrainedServices> found = isLost ? Optional.empty() : target.changed();
@@ -293,6 +329,7 @@ final class Drains implements RegistryWriter.Part {
         present = next;
       }
       isFailing = false;
+      return next;
     } catch (StoreException e) {
       LOG.log(
           isFailing ? Level.DEBUG : Level.WARNING,
@@ -319,7 +356,7 @@ final class Drains implements RegistryWriter.Part {
   void change(UnaryOperator<DrainedServices> change) {
     set(change.apply(drained));
     isUnsaved = true;
-    writer.changed(this);
+    requestWrite.run();
     changed.run();
   }
 

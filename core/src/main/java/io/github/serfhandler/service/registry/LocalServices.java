@@ -89,6 +89,7 @@ public final class LocalServices {
   private final Drainer drainer;
   private final CheckRequests checkRequests;
   private final RegistryWriter writer = new RegistryWriter(this);
+  private final RegistryCommit commit;
 
   @GuardedBy("this")
   private final Registrations registrations;
@@ -155,12 +156,13 @@ public final class LocalServices {
     this.nanoTime = nanoTime;
     this.checkRequests = new CheckRequests(nanoTime);
     this.requestPasses = new PassLimiter(nanoTime);
-    this.registrations = new Registrations(clock, nanoTime, writer);
-    this.drains = new Drains(registrations, clock, nanoTime, this, writer);
-    this.tags = new AnnouncedTags(registrations, this::withUntagged, writer);
+    this.registrations = new Registrations(clock, nanoTime, writer, this::requestCommit);
+    this.drains = new Drains(registrations, clock, nanoTime, this, this::requestCommit);
+    this.commit = new RegistryCommit(this, registrations, drains);
+    this.tags = new AnnouncedTags(registrations, this::withUntagged, this, writer);
     this.announcer = new Announcer(registrations, drains, tags, nanoTime);
     this.failOpen = announcer.failOpen;
-    this.registrar = new Registrar(this, registrations, drains, tags, announcer, writer);
+    this.registrar = new Registrar(this, registrations, drains, tags, announcer);
     this.drainer = new Drainer(this, registrations, drains, tags, announcer, writer);
   }
 
@@ -204,10 +206,15 @@ public final class LocalServices {
     }
     registrations.open(store, confDir);
     drains.open(store, confDir);
+    commit.open(store, confDir);
     tags.open(store, confDir);
     if (old == null && last.isOfEarlierBoot()) {
       registrar.deregisterContainers(); // Otherwise they would stay for as long as Docker is down.
     }
+  }
+
+  private void requestCommit() {
+    writer.changed(commit);
   }
 
   long now() {
@@ -224,16 +231,13 @@ public final class LocalServices {
    * recreates deleted files. This waits for the disk, but does not hold the lock meanwhile.
    */
   public void refresh() {
-    Registrations registered;
-    Drains drained;
     AnnouncedTags announced;
     synchronized (this) {
       registrations.reports.retry();
-      registered = registrations;
-      drained = drains;
+      registrations.repair();
       announced = tags;
     }
-    writer.flush(drained, registered, announced);
+    writer.flush(commit, announced);
   }
 
   /** Saves all changes so far, and waits for the disk. Failures are logged, and retried later. */
@@ -271,6 +275,7 @@ public final class LocalServices {
     writer.exclusively(
         () -> {
           synchronized (this) {
+            commit.recover();
             onChange(task, recordTask);
             useJournal(true);
           }
@@ -675,18 +680,41 @@ public final class LocalServices {
     synchronized (this) {
       confDir = directory;
     }
-    return LocalTags.change(
-        client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
+    LocalTags.Change change = null;
+    try {
+      change =
+          LocalTags.change(client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
+      return change;
+    } finally {
+      finishAnnouncing(/* isConfirmed= */ change != null);
+    }
   }
 
   /** Like {@link #announce}, but without the lock file, whose disk does not respond. */
   LocalTags.Change announceWithoutLock(SerfClient client) {
-    return LocalTags.changeWithoutLock(client, this::next);
+    LocalTags.Change change = null;
+    try {
+      change = LocalTags.changeWithoutLock(client, this::next);
+      return change;
+    } finally {
+      finishAnnouncing(/* isConfirmed= */ change != null);
+    }
+  }
+
+  /** Notes whether the Serf agent has confirmed the tags that {@link #next} returned. */
+  void finishAnnouncing(boolean isConfirmed) {
+    synchronized (this) {
+      tags.finish(isConfirmed);
+    }
+    if (!writer.isStarted()) {
+      writer.flush();
+    }
   }
 
   /**
    * Returns the tags to set next, after saving the entries that they add and their record. If the
    * disk does not respond, the tags go ahead, because some readers depend on them for a failover.
+   * New registrations are then only in the service record, provided that all nodes read it.
    */
   ServiceTags next(ServiceTags present) {
     LocalRecord own = ownRecord();
@@ -703,7 +731,9 @@ public final class LocalServices {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The request to the Serf agent then fails.
     }
-    return next;
+    synchronized (this) {
+      return tags.withholdUnsaved() ? announcer.next(present, own, hasLegacyNodes()) : next;
+    }
   }
 
   /**

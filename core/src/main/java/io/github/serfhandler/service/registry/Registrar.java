@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * user.
  *
  * <p>No method waits for the disk. To learn when a change is saved, make the call within {@link
- * LocalServices#saving}. A registration that then cannot be saved is undone.
+ * LocalServices#saving}. A change that cannot be saved stays in effect, and is saved later.
  */
 public final class Registrar {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -43,16 +43,13 @@ public final class Registrar {
   private final Drains drains;
   private final AnnouncedTags tags;
   private final Announcer announcer;
-  private final RegistryWriter writer;
 
   Registrar(
       LocalServices services,
       Registrations registrations,
       Drains drains,
       AnnouncedTags tags,
-      Announcer announcer,
-      RegistryWriter writer) {
-    this.writer = writer;
+      Announcer announcer) {
     this.services = services;
     this.registrations = registrations;
     this.drains = drains;
@@ -117,25 +114,6 @@ public final class Registrar {
       }
       services.changedByRequest();
       registrations.reports.save(added);
-      if (writer.isAwaited()) {
-        registrations.unlessSaved(() -> revert(added, replaced, old));
-      }
-    }
-  }
-
-  /**
-   * Undoes a registration that could not be saved.
-   *
-   * @param announced the announced registration with the same ID that it has replaced
-   */
-  private void revert(
-      Registration added, List<Registration> replaced, Optional<Registration> announced) {
-    synchronized (services) {
-      if (registrations.revert(added, replaced)) {
-        announced.ifPresent(before -> drains.move(added.endpoint(), before));
-        replaced.forEach(before -> drains.rename(added, before));
-        services.changed();
-      }
     }
   }
 
@@ -481,6 +459,7 @@ public final class Registrar {
           register(one.service.with(specs), one.owner());
         }
       }
+      registrations.requireSaved();
       return !found.isEmpty();
     }
   }

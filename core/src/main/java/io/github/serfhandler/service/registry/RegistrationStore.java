@@ -161,6 +161,11 @@ final class RegistrationStore {
     hasNodeChanges = true;
   }
 
+  /** Returns whether a service or a node check may have changed since the last write. */
+  boolean hasChanges() {
+    return changes == null || !changes.isEmpty() || hasNodeChanges;
+  }
+
   /** See {@link RegistryWriter.Part#prepareWrite}. The action also retries failed writes. */
   Runnable prepareWrite() {
     Write write =

@@ -2,7 +2,6 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
@@ -15,16 +14,15 @@ import io.github.serfhandler.service.tags.ServiceTags;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -54,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A service without a product belongs to the node's first product. It stays in that product as
  * long as the node has it, even if another product becomes the first.
  */
-final class Registrations implements RegistryWriter.Part {
+final class Registrations {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_SERVICES = 1000;
   private static final int NEARLY_FULL = 900;
@@ -90,13 +88,13 @@ final class Registrations implements RegistryWriter.Part {
   /** Null until a directory is opened. */
   private @Nullable RegistrationStore saved;
 
-  /** What undoes each registration since the last write if that cannot be saved, newest first. */
-  private Deque<Runnable> undo = new ArrayDeque<>();
+  /** Whether the next write includes the registrations. */
+  private boolean isDue;
 
-  private final RegistryWriter writer;
+  private final Runnable requestWrite;
 
-  Registrations(Clock clock, LongSupplier nanoTime, RegistryWriter writer) {
-    this.writer = writer;
+  Registrations(Clock clock, LongSupplier nanoTime, RegistryWriter writer, Runnable requestWrite) {
+    this.requestWrite = requestWrite;
     this.checks = new CheckScheduler(this, clock, nanoTime);
     this.reports = new SavedReports(this, clock, nanoTime, writer);
   }
@@ -118,48 +116,26 @@ final class Registrations implements RegistryWriter.Part {
     reports.open(store, confDir);
   }
 
-  @Override
-  public Runnable prepareWrite() {
-    Runnable write = saved == null ? () -> {} : saved.prepareWrite();
-    Deque<Runnable> unsaved = undo;
-    undo = new ArrayDeque<>();
-    return () -> {
-      try {
-        write.run();
-      } catch (StoreException e) {
-        unsaved.forEach(Runnable::run);
-        throw e;
-      }
-    };
+  /** See {@link RegistryWriter.Part#prepareWrite}. */
+  Runnable prepareWrite() {
+    Runnable write = saved == null || !isDue ? () -> {} : saved.prepareWrite();
+    isDue = false;
+    return write;
   }
 
-  /** Sets what happens, without the registry's lock, if the last registration cannot be saved. */
-  void unlessSaved(Runnable action) {
-    undo.addFirst(action);
-    if (undo.size() > MAX_SERVICES) {
-      undo.removeLast(); // The disk is stalled, and that client has stopped waiting.
-    }
+  boolean hasUnsavedChanges() {
+    return saved != null && saved.hasChanges();
   }
 
-  /**
-   * Replaces a registration with those that it has replaced. Returns false if it has itself been
-   * replaced or removed since.
-   */
-  boolean revert(Registration added, List<Registration> replaced) {
-    Registration current = services.find(added.id());
-    if (current == null || !current.entry.equals(added.entry)) {
-      return false;
-    }
-    services.remove(added.id());
-    reports.delete(added.id());
-    for (Registration old : replaced) {
-      if (services.find(old.id()) == null) {
-        services.put(old);
-        reports.save(old);
-      }
-    }
-    save(RegistrationStore::saveAll);
-    return true;
+  /** Makes the next write save the changes that the last one could not. */
+  void writeFailed() {
+    Objects.requireNonNull(saved).saveAll();
+    isDue = true;
+  }
+
+  /** Makes the next write recreate lost files, and merge the journal of a crashed process. */
+  void repair() {
+    isDue = true;
   }
 
   /** See {@link RegistrationStore#useJournal}. */
@@ -170,7 +146,8 @@ final class Registrations implements RegistryWriter.Part {
   private void save(Consumer<RegistrationStore> action) {
     if (saved != null) {
       action.accept(saved);
-      writer.changed(this);
+      isDue = true;
+      requestWrite.run();
     }
   }
 
@@ -480,7 +457,11 @@ final class Registrations implements RegistryWriter.Part {
         Registration next =
             create(new Entry(service, Owner.OPERATOR), old, /* isRestored= */ false);
         services.put(next);
-        save(RegistrationStore::invalidate); // It may have replaced a registration.
+        if (saved != null) {
+          // It may have replaced a registration. This causes no write, because a command must not
+          // overwrite the daemon's file.
+          saved.invalidate();
+        }
         if (old == null) {
           names.add(next.name());
         }

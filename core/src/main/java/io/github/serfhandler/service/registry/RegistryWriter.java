@@ -60,6 +60,10 @@ final class RegistryWriter {
     writer.close();
   }
 
+  boolean isStarted() {
+    return writer.isStarted();
+  }
+
   boolean isBusy() {
     return writer.isBusy();
   }
@@ -72,11 +76,6 @@ final class RegistryWriter {
     if (changed.add(part) && writer.isStarted()) {
       writer.request();
     }
-  }
-
-  /** Returns whether the caller, which holds the registry's lock, runs within {@link #saving}. */
-  boolean isAwaited() {
-    return touched != null;
   }
 
   /**

@@ -99,6 +99,9 @@ final class SavedReports implements RegistryWriter.Part {
   /** The next write of each service's file, by service ID. */
   private Map<String, Write> pending = new HashMap<>();
 
+  /** The IDs of the services whose files are being written. */
+  private volatile Set<String> writing = Set.of();
+
   private final RegistryWriter writer;
 
   /** The IDs of the services whose files an earlier process may have left. */
@@ -178,7 +181,9 @@ final class SavedReports implements RegistryWriter.Part {
   void save(Registration service) {
     String id = service.id();
     List<Report> reports = reports(service);
-    Saved last = failures.containsKey(id) ? null : saved.get(id);
+    // A repeated report must wait for the write of the first.
+    boolean isUnsaved = pending.containsKey(id) || writing.contains(id) || failures.containsKey(id);
+    Saved last = isUnsaved ? null : saved.get(id);
     long now = nanoTime.getAsLong();
     boolean isSame = last != null && last.reports().equals(reports);
     if (!isStarted || (last != null && isSame && now - last.at() < PRECISION.toNanos())) {
@@ -188,7 +193,7 @@ final class SavedReports implements RegistryWriter.Part {
       return;
     }
     saved.put(id, new Saved(reports, now));
-    pending.put(id, new Write(reports, isSame && !pending.containsKey(id), clock.instant()));
+    pending.put(id, new Write(reports, isSame, clock.instant()));
     writer.changed(this);
   }
 
@@ -208,6 +213,7 @@ final class SavedReports implements RegistryWriter.Part {
   public Runnable prepareWrite() {
     Map<String, Write> writes = pending;
     pending = new HashMap<>();
+    writing = writes.keySet();
     FileStore files = Objects.requireNonNull(store);
     return () -> {
       StoreException failure = null;
@@ -222,6 +228,7 @@ final class SavedReports implements RegistryWriter.Part {
           failure = e;
         }
       }
+      writing = Set.of();
       if (failure != null) {
         throw failure;
       }

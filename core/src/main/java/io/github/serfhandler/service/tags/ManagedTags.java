@@ -77,6 +77,22 @@ public record ManagedTags(
     return new ManagedTags(all, products, added, down, starting);
   }
 
+  /** Returns a copy that also manages the entries of an earlier state. */
+  public ManagedTags including(ManagedTags earlier) {
+    return new ManagedTags(
+        union(services, earlier.services),
+        products,
+        union(added, earlier.added),
+        union(down, earlier.down),
+        starting);
+  }
+
+  private static Set<String> union(Set<String> one, Set<String> other) {
+    Set<String> all = new HashSet<>(one);
+    all.addAll(other);
+    return all;
+  }
+
   /** Returns a copy with another set of services that are excluded from fail-open. */
   public ManagedTags withStarting(Set<String> entries) {
     return new ManagedTags(services, products, added, down, entries);

@@ -309,7 +309,8 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
    */
   private static boolean isStaleDownEntry(
       String entry, ManagedTags own, ServiceTags tags, Collection<String> wanted, Set<String> out) {
-    if (own.down().contains(entry)) {
+    // A service takes its entry along, even if a stalled disk has not recorded who added that.
+    if (own.down().contains(entry) || (own.services().contains(entry) && !wanted.contains(entry))) {
       return !out.contains(entry);
     }
     List<ServiceRegistration> services = tags.services(entry);

@@ -167,7 +167,7 @@ class RegistrationApiTest {
 
     assertThat(response.statusCode()).isEqualTo(500);
     assertThat(response.body()).contains(file.toString());
-    assertThat(services.services()).hasSize(1);
+    assertThat(send("PUT", "/v1/agent/" + path, body).statusCode()).as("a repeat").isEqualTo(500);
   }
 
   private JsonValue get(String path) throws IOException, InterruptedException {

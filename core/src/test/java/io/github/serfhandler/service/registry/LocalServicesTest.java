@@ -1763,8 +1763,7 @@ class LocalServicesTest {
     LocalService other = web(8081, ttl("ttl", TTL, Duration.ZERO));
     assertThat(Registries.unsaved(first, () -> first.registrar().register(other)))
         .startsWith("cannot write " + file);
-    assertThat(first.services()).hasSize(1);
-    assertThat(first.checks()).isEmpty();
+    assertThat(first.registrar().deregister(other.id())).as("applied in memory").isTrue();
 
     // An application that is shutting down must not receive requests, even if the file cannot be
     // written.

@@ -124,6 +124,11 @@ class RegistrationJournalTest {
   void onlyTheDaemonMergesTheJournalOfACrashedProcess() throws IOException {
     register("new", 80);
     LocalServices next = open();
+    // The command drain does this if the daemon does not respond.
+    next.configure(
+        List.of(
+            new LocalService("db", "shop", "db", 1, null, List.of(), Map.of(), List.of(), true)));
+    assertThat(Registries.unsaved(next, () -> next.drainer().drain("shop/db"))).isEmpty();
     assertThat(entriesInFile()).isEqualTo(COUNT);
     next.refresh();
     assertThat(entriesInFile()).isEqualTo(COUNT + 1);
@@ -150,12 +155,12 @@ class RegistrationJournalTest {
   }
 
   @Test
-  void rejectsARegistrationThatCannotBeSaved() throws IOException {
+  void savesAFailedRegistrationLater() throws IOException {
     Path obstacle = Files.createDirectories(journal.resolve("obstacle"));
     assertThat(tryToRegister("new", 80)).contains("registrations.journal");
     Files.delete(obstacle);
     daemon.refresh();
-    assertThat(all(open())).isEqualTo(all(daemon)).hasSize(COUNT);
+    assertThat(all(open())).isEqualTo(all(daemon)).hasSize(COUNT + 1);
   }
 
   @Test
