@@ -24,6 +24,7 @@ import io.github.serfhandler.config.sync.PeerException;
 import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.exec.SelfRestart;
+import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
@@ -35,6 +36,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -177,6 +179,7 @@ public final class Daemon {
     invocation.err().flush();
     warn(settings);
     try (BackgroundLog log = BackgroundLog.install()) {
+      stop.beforeHalt(() -> logAbandonedWrite(log));
       return new Daemon(stop, planner, settings, timing, log).run(settings, work);
     } catch (InterruptedException e) {
       if (stop.requested()) {
@@ -208,6 +211,12 @@ public final class Daemon {
           Level.WARNING,
           "config.fleet is not set, so other clusters that trust the same key also accept updates signed by this node; set the same cluster name on all nodes and publishing machines, then publish each value again");
     }
+  }
+
+  private static void logAbandonedWrite(BackgroundLog log) {
+    DiskAccess.stalled()
+        .ifPresent(file -> LOG.log(Level.WARNING, BackgroundWriter.abandoned(file.toString())));
+    log.close();
   }
 
   private int run(Settings settings, Workload work) throws IOException, InterruptedException {

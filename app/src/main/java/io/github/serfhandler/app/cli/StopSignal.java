@@ -41,6 +41,7 @@ public final class StopSignal {
   private volatile boolean urgent;
   private final AtomicBoolean reload = new AtomicBoolean();
   private volatile Runnable overdue = () -> {};
+  private volatile Runnable beforeHalt = () -> {};
   private volatile Duration limit = SHUTDOWN_TIMEOUT;
   private boolean hadTerminal;
   final Thread hook;
@@ -237,6 +238,11 @@ public final class StopSignal {
     overdue = action;
   }
 
+  /** Sets the last action before the shutdown timeout ends the process. It may wait briefly. */
+  public void beforeHalt(Runnable action) {
+    beforeHalt = action;
+  }
+
   /** Sets how long work in progress may take to finish. The shutdown timeout is 20 s longer. */
   public void allowToFinish(Duration time) {
     limit = SHUTDOWN_TIMEOUT.plus(time);
@@ -261,6 +267,7 @@ public final class StopSignal {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    beforeHalt.run();
     Runtime.getRuntime().halt(ExitStatus.FAILED);
   }
 }
