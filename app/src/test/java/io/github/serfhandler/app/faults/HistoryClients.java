@@ -53,9 +53,6 @@ final class HistoryClients {
   /** A request that changes the registry. */
   private record Change(Register register, String value, String path, String body) {}
 
-  /** Is odd during a restart or reload, which may renumber the keys. */
-  final AtomicInteger epoch = new AtomicInteger();
-
   private final HistoryNode node;
   private final OperationLog log;
   private final Path temp;
@@ -103,7 +100,6 @@ final class HistoryClients {
   /** Reads a key, and sometimes writes or deletes it. Returns false after an error. */
   boolean useKeys(Random random) {
     String key = pick(KEYS, random);
-    int readIn = epoch.get();
     Pair old = readKeys(random.nextInt(4) == 0 ? "" : key).get(key);
     if (old == null || random.nextBoolean()) {
       return old != null;
@@ -120,7 +116,7 @@ final class HistoryClients {
     }
     if (!isCas) {
       log.write(call, new Register(key, 0), value, outcome);
-    } else if (outcome != Outcome.REFUSED || (readIn % 2 == 0 && readIn == epoch.get())) {
+    } else {
       log.cas(call, new Register(key, 0), old.value(), value, outcome);
     }
     return outcome != Outcome.UNKNOWN;
@@ -319,6 +315,11 @@ final class HistoryClients {
       read.accept(new Register(id, CHECK), id + ":ttl");
     }
     return true;
+  }
+
+  /** Only reads, and therefore continues while the other clients wait for the disk. */
+  boolean observe(Random random) {
+    return readServices() && readChecks() && !readKeys(pick(KEYS, random)).isEmpty();
   }
 
   /** Reads every object, and makes sure that the registry has saved what was read. */

@@ -175,7 +175,7 @@ class HistoryIT {
     }
 
     void runRound() throws Exception {
-      List<Client> all = new ArrayList<>();
+      List<Client> all = new ArrayList<>(List.<Client>of(clients::observe));
       if (types.contains(Type.KEYS)) {
         all.addAll(Collections.<Client>nCopies(CLIENTS_PER_API, clients::useKeys));
       }
@@ -229,7 +229,6 @@ class HistoryIT {
         }
         Moment.within(Duration.ofMillis(1500), random);
       }
-      clients.epoch.incrementAndGet();
       if (types.contains(Type.RELOAD) && random.nextInt(4) == 0) {
         first.reload();
         reloads++;
@@ -242,7 +241,6 @@ class HistoryIT {
         awaitStart();
       }
       faults.disarm();
-      clients.epoch.incrementAndGet();
     }
 
     private void kill() throws IOException, InterruptedException {
@@ -285,6 +283,7 @@ class HistoryIT {
             reviveSerf();
             assertServicesAgree();
             assertThat(HistoryClients.keysOf(second)).isEqualTo(HistoryClients.keysOf(first));
+            assertThat(second.valueFiles()).isEqualTo(first.valueFiles());
           });
       clients.readAll();
       log.assertLinearizable();

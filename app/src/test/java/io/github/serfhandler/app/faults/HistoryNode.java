@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -42,6 +44,7 @@ final class HistoryNode {
   private final String settings;
   private final Consumer<ProcessBuilder> changes;
   private PackagedProgram daemon;
+  private int timeout = 100;
 
   HistoryNode(
       SerfNode serf, Programs programs, Path temp, String more, Consumer<ProcessBuilder> changes)
@@ -82,13 +85,25 @@ final class HistoryNode {
   /** Changes a setting, and waits until the daemon has reloaded. */
   void reload() throws IOException {
     long before = reloads();
-    writePrivate(file, settings + "handlers.timeout: " + (100 + before) + "s\n");
+    writePrivate(file, settings + "handlers.timeout: " + ++timeout + "s\n");
     PackagedProgram unused = daemon.signal("HUP");
     Waiting.until("the reload", () -> assertThat(reloads()).isGreaterThan(before));
   }
 
   private long reloads() {
     return daemon.err().lines().filter(line -> line.contains("settings reloaded")).count();
+  }
+
+  /** Returns the content of the configuration files by name. */
+  Map<String, String> valueFiles() throws IOException {
+    Map<String, String> texts = new TreeMap<>();
+    Path folder = file.resolveSibling(serf.name()).resolve("p");
+    try (Stream<Path> files = Files.exists(folder) ? Files.list(folder) : Stream.of()) {
+      for (Path one : files.filter(path -> path.toString().endsWith(".json")).toList()) {
+        texts.put(one.getFileName().toString(), Files.readString(one));
+      }
+    }
+    return texts;
   }
 
   Run command(String... words) {
