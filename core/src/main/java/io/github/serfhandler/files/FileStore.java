@@ -41,6 +41,7 @@ public final class FileStore {
   private final Consumer<String> warnings;
   private final Set<Path> warned = ConcurrentHashMap.newKeySet();
   private final TempFiles temps;
+  private final DirectorySync directories;
 
   /** The directories whose last sync has failed, although their file system supports it. */
   private final Set<Path> unsynced = ConcurrentHashMap.newKeySet();
@@ -52,6 +53,16 @@ public final class FileStore {
    * @param warnings receives one-line warnings on the writing thread, each once per file
    */
   public FileStore(Clock clock, Consumer<String> warnings) {
+    this(clock, warnings, Directories::sync);
+  }
+
+  /** Syncs a directory, which tests can make fail. */
+  interface DirectorySync {
+    void sync(Path directory) throws IOException;
+  }
+
+  FileStore(Clock clock, Consumer<String> warnings, DirectorySync directories) {
+    this.directories = directories;
     this.warnings = warnings;
     this.temps = new TempFiles(clock, this::warnOnce);
   }
@@ -104,7 +115,7 @@ public final class FileStore {
 
   void syncDirectory(Path directory) throws IOException {
     try {
-      Directories.sync(directory);
+      directories.sync(directory);
       unsynced.remove(directory);
     } catch (IOException e) {
       if (StoreException.isDiskFault(e)) {

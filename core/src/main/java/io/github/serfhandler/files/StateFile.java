@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file in serf-handler's state directory, {@link #FOLDER}, that is rewritten when its content
- * changes. No other process may modify it. Errors are logged and not thrown, except by {@link
- * #writeOrThrow}. Not thread-safe.
+ * changes. No other process may modify it, unless the caller detects that and calls {@link
+ * #invalidate}. Errors are logged and not thrown, except by {@link #writeOrThrow}. Not thread-safe.
  */
 public final class StateFile {
   /** The name of serf-handler's state directory inside the configuration directory. */
@@ -184,6 +185,16 @@ public final class StateFile {
   /** Returns whether the file has the latest text, which may not be synced yet. */
   public boolean isWritten() {
     return latest.equals(last);
+  }
+
+  /** Makes the next write compare its text with the file, which another process has replaced. */
+  public void invalidate() {
+    last = "";
+  }
+
+  /** Returns a value that changes when the file does. */
+  public FileFingerprint fingerprint() {
+    return FileFingerprint.of(file);
   }
 
   /** Deletes the file, if it exists. */

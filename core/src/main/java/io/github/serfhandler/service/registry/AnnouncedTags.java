@@ -9,6 +9,7 @@ import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.tags.ManagedTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
+import io.github.serfhandler.util.FileFingerprint;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -56,6 +57,9 @@ final class AnnouncedTags implements RegistryWriter.Part {
   /** What the file should contain, as of the last write. */
   private ManagedTags latest = ManagedTags.NONE;
 
+  /** The file as this process last read or wrote it. Confined to the writes. */
+  private FileFingerprint version = FileFingerprint.MISSING;
+
   /** The services that are in the file, and that the write in progress keeps there. */
   private final Set<String> saved = new HashSet<>();
 
@@ -100,6 +104,7 @@ final class AnnouncedTags implements RegistryWriter.Part {
     boolean isFirst = file == null;
     StateFile next = new StateFile(store, confDir, "announced.json", LOG);
     file = next;
+    version = next.fingerprint();
     if (isFirst) {
       own = next.read(ManagedTags.NONE, ManagedTags::parse);
       latest = own;
@@ -113,24 +118,36 @@ final class AnnouncedTags implements RegistryWriter.Part {
   @Override
   public Runnable prepareWrite() {
     StateFile target = file;
-    boolean isChanged = isUnsaved;
-    isUnsaved = false;
-    if (target == null) {
-      return () -> {};
+    return target == null ? () -> {} : () -> write(target);
+  }
+
+  private void write(StateFile target) {
+    // A command that has found no daemon may still be setting the tags when the daemon starts.
+    boolean isReplaced = !target.fingerprint().equals(version);
+    ManagedTags found = isReplaced ? target.read(ManagedTags.NONE, ManagedTags::parse) : null;
+    boolean isChanged;
+    ManagedTags state;
+    synchronized (registry) {
+      if (found != null) {
+        own = own.including(found);
+        target.invalidate();
+        registry.changed();
+      }
+      isChanged = isUnsaved || isReplaced || !target.isWritten();
+      isUnsaved = false;
+      latest = isChanged ? own.including(unconfirmed) : latest;
+      state = latest;
+      saved.retainAll(state.services());
     }
-    latest = isChanged ? own.including(unconfirmed) : latest;
-    ManagedTags state = latest;
-    saved.retainAll(state.services());
-    return () -> {
-      if (isChanged) {
-        target.writeUnsynced(state.json().indented() + "\n");
-      } else {
-        target.retry();
-      }
-      if (target.isWritten()) {
-        written(state);
-      }
-    };
+    if (isChanged) {
+      target.writeUnsynced(state.json().indented() + "\n");
+      version = target.fingerprint();
+    } else {
+      target.retry();
+    }
+    if (target.isWritten()) {
+      written(state);
+    }
   }
 
   private void written(ManagedTags state) {

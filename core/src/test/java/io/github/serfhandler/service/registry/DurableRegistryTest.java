@@ -3,6 +3,7 @@ package io.github.serfhandler.service.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.files.FailingDirectories;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.network.api.RegistrationApi;
@@ -266,6 +267,21 @@ class DurableRegistryTest {
   }
 
   @Test
+  void acknowledgesNothingUntilTheDirectoryIsSyncedIfItsFileSystemCanDoThat() {
+    FailingDirectories disk = new FailingDirectories();
+    services.stopMonitoring();
+    services.open(disk.store, copies);
+    disk.error = "Invalid argument";
+    save(register(79));
+
+    disk.error = "Input/output error";
+    assertThat(Registries.unsaved(services, register(80))).contains(disk.error);
+    assertThat(Registries.unsaved(services, register(80))).as("a repeat").contains(disk.error);
+    disk.error = "";
+    save(register(80));
+  }
+
+  @Test
   void movesAServiceAndItsDrainAtomically() {
     save(register(80));
     save(maintenance(true));
@@ -327,7 +343,18 @@ class DurableRegistryTest {
     assertThat(crash().next(announced)).isEqualTo(WITHDRAWN);
     services.finishAnnouncing(/* isConfirmed= */ false);
     assertThat(announce(announced)).isEqualTo(WITHDRAWN);
-    assertThat(crash().next(announced)).as("added again by an operator").isEqualTo(announced);
+    assertThat(crash().next(announced).node().services()).as("added by an operator").hasSize(1);
+  }
+
+  @Test
+  void withdrawsAServiceThatACommandHasAnnouncedDuringTheStart() {
+    save(register(80));
+    LocalServices command = new LocalServices(Clock.systemUTC());
+    command.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
+    ServiceTags announced = command.next(EMPTY);
+    save(() -> services.registrar().deregister("app"));
+    services.refresh();
+    assertThat(announce(announced)).isEqualTo(WITHDRAWN);
   }
 
   @Test
