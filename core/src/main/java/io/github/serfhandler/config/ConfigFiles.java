@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
@@ -582,5 +583,10 @@ class ConfigFiles {
   void sync() {
     batch.sync();
     usualModes.clear();
+  }
+
+  /** Throws if {@link #sync} could not make the history file of a key durable. */
+  void requireSynced(Key key) {
+    store.requireSynced(Objects.requireNonNull(record(key).getParent()));
   }
 }

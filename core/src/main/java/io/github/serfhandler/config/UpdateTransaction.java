@@ -121,7 +121,12 @@ final class UpdateTransaction {
     }
     KeyHistoryFile next;
     if (record.isPresent()) {
-      next = record.get().with(entry, content, history);
+      // After failed writes, the value file would count as edited if its version left the history.
+      int lag = file.update().map(old -> record.get().indexOf(old.version())).orElse(0);
+      next =
+          record
+              .get()
+              .with(entry, content, Math.min(ConfigStore.MAX_HISTORY, Math.max(history, lag + 1)));
     } else if (file.update().isPresent() && stored.staging().isEmpty()) {
       next = recordOf(file.update().get()).with(entry, content, history);
     } else {
@@ -329,6 +334,7 @@ final class UpdateTransaction {
           if (hasStaged) {
             files.removeStaged(update.key());
           }
+          files.requireSynced(update.key());
         } else if (failure == null) {
           files.writeRecord(update.key(), record);
           isRecorded = true;
