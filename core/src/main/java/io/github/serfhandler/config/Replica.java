@@ -184,6 +184,7 @@ public final class Replica {
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> kept = ConcurrentHashMap.newKeySet();
   private volatile Set<String> shared = Set.of();
+  private volatile boolean knowsProducts;
   private volatile @Nullable ConfigIndex index;
   private volatile Collection<Announcement> fetches = List.of();
   private volatile Effects effects = (key, timeout) -> "";
@@ -307,6 +308,12 @@ public final class Replica {
   /** Sets the products that this node compares with other nodes and accepts updates for. */
   public void share(Set<String> products) {
     shared = Set.copyOf(products);
+    knowsProducts = true;
+  }
+
+  /** Returns whether {@link #share} has been called, which follows each start and reload. */
+  public boolean knowsProducts() {
+    return knowsProducts;
   }
 
   /** Returns the products of {@link #share}, which are also those that peers may fetch. */

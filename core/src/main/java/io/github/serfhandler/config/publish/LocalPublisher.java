@@ -118,4 +118,9 @@ public final class LocalPublisher {
               .formatted(product));
     }
   }
+
+  /** Returns whether this node has yet to learn if it stores a product. */
+  public boolean isStartingFor(String product) {
+    return !replica.knowsProducts() && !replica.keeps(product);
+  }
 }

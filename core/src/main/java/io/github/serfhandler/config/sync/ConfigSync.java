@@ -427,7 +427,7 @@ public final class ConfigSync
     Set<String> all = new HashSet<>(leftProducts.held());
     all.addAll(replica.withKept(snapshot.subscription().products()));
     Set<String> before = replica.shared();
-    if (!all.equals(before)) {
+    if (!all.equals(before) || !replica.knowsProducts()) {
       before.stream().filter(product -> !all.contains(product)).forEach(faults::forget);
       replica.share(all);
       antiEntropy.subscribe(all, now);

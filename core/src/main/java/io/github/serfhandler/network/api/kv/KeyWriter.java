@@ -140,7 +140,7 @@ final class KeyWriter implements AutoCloseable {
     if (all.isEmpty()) { // Other nodes may have keys with this prefix.
       keys.configuration(name.endsWith("/") ? name + "any" : name)
           .filter(key -> keys.isProduct(key.product()))
-          .ifPresent(key -> used.requireStored(key.product()));
+          .ifPresent(key -> started(used, key).requireStored(key.product()));
     }
     boolean isDone = true;
     for (Key key : all) {
@@ -259,10 +259,21 @@ final class KeyWriter implements AutoCloseable {
       Predicate<Optional<Version>> condition)
       throws InterruptedException {
     try {
-      return publisher.publish(key, value, condition, ORIGIN);
+      return started(publisher, key).publish(key, value, condition, ORIGIN);
     } catch (RejectedException e) {
       throw new HttpException(400, "%s was rejected: %s".formatted(key, e.reason()));
     }
+  }
+
+  /** Returns the publisher, or fails with a status after which clients retry. */
+  private static LocalPublisher started(LocalPublisher publisher, Key key) {
+    if (publisher.isStartingFor(key.product())) {
+      throw new HttpException(
+          503,
+          "cannot write %s: serf-handler does not know this node's products yet; try again"
+              .formatted(key));
+    }
+    return publisher;
   }
 
   @Override

@@ -79,7 +79,7 @@ class KeyWriterTest {
                 update.content().filter(value -> value.member("port").isPresent()).isPresent()
                     ? Optional.of("port is not allowed")
                     : Optional.empty());
-    replica.keep("shop");
+    replica.share(Set.of("shop"));
     view = new KeyView(new ConfigIndex(store, Clock.systemUTC()), showsKeys, log);
     keys = new KeyValues(view);
     view.products(Set.of("shop"), List.of("shop"), Set.of());
@@ -143,6 +143,15 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'a': 2}")).startsWith("403 ").contains("set api.kv: on");
     assertThat(send("DELETE", "shop/db", "").statusCode()).isEqualTo(403);
     assertThat(folder.resolve("shop/db.json")).content().contains("\"a\": 1");
+  }
+
+  @Test
+  void asksForARetryUntilTheProductsAreKnown() throws Exception {
+    Replica replica = new Replica(store, Trust.EVERYONE, update -> Optional.empty());
+    keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
+    assertThat(put("shop/db", "{}")).startsWith("503 ");
+    replica.share(Set.of());
+    assertThat(put("shop/db", "{}")).startsWith("400 ");
   }
 
   private long headerIndex(String path) throws IOException, InterruptedException {
