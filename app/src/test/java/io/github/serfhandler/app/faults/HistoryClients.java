@@ -2,6 +2,7 @@ package io.github.serfhandler.app.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.faults.HistoryNode.Reply;
 import io.github.serfhandler.app.faults.OperationLog.Outcome;
@@ -196,6 +197,17 @@ final class HistoryClients {
             : node.command("drain", service, "--reason=" + value);
     assertThat(run.status()).as(run.toString()).isIn(0, 1);
     boolean isDone = run.status() == 0 && !run.err().contains("warning");
+    // A command that cannot use the socket writes a file, which the daemon loads a moment later.
+    Waiting.until(
+        "the drain of " + service + " after " + run,
+        () -> {
+          if (isDone) {
+            assertThat(notes(node.get("agent/checks")).getOrDefault(service + ":maintenance", ""))
+                .isEqualTo(value);
+          } else {
+            awaitDisk();
+          }
+        });
     log.write(call, new Register(service, 0), value, isDone ? Outcome.OK : Outcome.UNSAVED);
     if (isDone) {
       count("drain commands");
@@ -298,13 +310,7 @@ final class HistoryClients {
     if (!isDefinite("reads", reply)) {
       return false;
     }
-    Map<String, String> notes = new HashMap<>();
-    for (JsonValue check : reply.json().asObject().members().values()) {
-      // The reason of a drain begins with the user's name.
-      notes.put(
-          check.required("ServiceName").asText() + ":" + check.required("Type").asText(),
-          check.required("Notes").asText().replaceFirst(".*: ", ""));
-    }
+    Map<String, String> notes = notes(reply);
     BiConsumer<Register, String> read =
         (register, name) -> log.read(call, register, notes.getOrDefault(name, ""));
     read.accept(NODE_MAINTENANCE, ":maintenance");
@@ -317,6 +323,18 @@ final class HistoryClients {
     return true;
   }
 
+  /** Returns the notes of the checks by {@code SERVICE:TYPE}. */
+  private static Map<String, String> notes(Reply reply) {
+    Map<String, String> notes = new HashMap<>();
+    for (JsonValue check : reply.json().asObject().members().values()) {
+      // The reason of a drain begins with the user's name.
+      notes.put(
+          check.required("ServiceName").asText() + ":" + check.required("Type").asText(),
+          check.required("Notes").asText().replaceFirst(".*: ", ""));
+    }
+    return notes;
+  }
+
   /** Only reads, and therefore continues while the other clients wait for the disk. */
   boolean observe(Random random) {
     return readServices() && readChecks() && !readKeys(pick(KEYS, random)).isEmpty();
@@ -324,8 +342,12 @@ final class HistoryClients {
 
   /** Reads every object, and makes sure that the registry has saved what was read. */
   void readAll() {
-    assertThat(send(deregistration("unknown"))).isTrue();
+    awaitDisk();
     assertThat(readServices() && readChecks()).isTrue();
     assertThat(readKeys("")).isNotEmpty();
+  }
+
+  private void awaitDisk() {
+    assertThat(node.send("PUT", "agent/service/deregister/unknown", "").status()).isEqualTo(404);
   }
 }

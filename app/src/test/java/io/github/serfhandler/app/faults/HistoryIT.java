@@ -93,7 +93,7 @@ class HistoryIT {
   @Fault("concurrent clients during disk faults, reloads and SIGKILL")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void keepsWhatItHasAcknowledged(Trial trial) throws Exception {
-    int wanted = Integer.getInteger("faults.operations", trial.rounds(5_000, 25_000));
+    int wanted = Integer.getInteger("faults.operations", trial.rounds(4_000, 25_000));
     InjectedFaults faults = new InjectedFaults(programs, temp);
     BooleanSupplier isDone =
         () ->
@@ -103,11 +103,10 @@ class HistoryIT {
     for (int number = 0; !isDone.getAsBoolean(); number++) {
       Cluster cluster = new Cluster(number, faults, trial.random());
       cluster.verify();
-      int before = operations;
       for (int i = 0; i < ROUNDS_PER_CLUSTER && !isDone.getAsBoolean(); i++) {
         cluster.runRound();
         cluster.verify();
-        operations = before + cluster.clients.operations();
+        operations = cluster.operations();
       }
       cluster.stop();
       trial.report(
@@ -125,6 +124,7 @@ class HistoryIT {
     private final HistoryNode second;
     private final OperationLog log;
     private final HistoryClients clients;
+    private final int earlierOperations = operations;
     private volatile boolean isRunning;
 
     Cluster(int number, InjectedFaults faults, Random random) throws IOException {
@@ -140,7 +140,9 @@ class HistoryIT {
                 .formatted(key.publicKey(), temp.resolve("ops.key"));
       }
       boolean usesJournal = random.nextBoolean();
-      System.out.println(settings.replace("\n", ", ") + "journal: " + usesJournal);
+      boolean hasSocket = random.nextInt(4) > 0;
+      System.out.println(
+          settings.replace("\n", ", ") + "journal: " + usesJournal + ", socket: " + hasSocket);
       List<SerfNode> nodes =
           serf.startJoined(
               Stream.of("a" + number, "b" + number)
@@ -151,6 +153,7 @@ class HistoryIT {
           HistoryClients.CONFIGURED.stream()
               .map(name -> "{name: " + name + ", port: 80}")
               .collect(Collectors.joining(", ", "services: [", "]"));
+      services += hasSocket ? "\napi.socket: " + temp.resolve("api.sock") : "";
       first = new HistoryNode(nodes.get(0), programs, temp, settings + services, faults::preload);
       second = new HistoryNode(nodes.get(1), programs, temp, settings, process -> {});
       clients = new HistoryClients(first, log, temp);
@@ -172,6 +175,10 @@ class HistoryIT {
                       .collect(Collectors.joining(",")));
       assertThat(first.send("PUT", "agent/service/register", body))
           .isEqualTo(new HistoryNode.Reply(200, ""));
+    }
+
+    int operations() {
+      return earlierOperations + clients.operations();
     }
 
     void runRound() throws Exception {
@@ -219,15 +226,20 @@ class HistoryIT {
     }
 
     private void causeFaults(boolean isLast) throws IOException, InterruptedException {
+      // Stalls and restarts leave little time for operations, so the clients first catch up.
+      for (int i = 0; i < 20 && operations() < OPERATIONS_PER_FAULT * kills; i++) {
+        Moment.after(Duration.ofMillis(100));
+      }
       for (int i = 0; i < 2; i++) {
         faults.disarm();
         if (types.contains(Type.DISK)) {
           // After a second, tag updates stop waiting for the disk.
-          Duration stall = Duration.ofMillis(pick(List.of(0, 20, 20, 100, 100, 1500), random));
+          Duration stall =
+              Duration.ofMillis(pick(List.of(0, 0, 20, 20, 50, 100, 100, 1500), random));
           boolean fails = random.nextInt(3) > 0 || stall.isZero();
           faults.disturbSyncs(1 + random.nextInt(2), pick(SYNCED, random), stall, fails);
         }
-        Moment.within(Duration.ofMillis(1500), random);
+        Moment.within(Duration.ofMillis(800), random);
       }
       if (types.contains(Type.RELOAD) && random.nextInt(4) == 0) {
         first.reload();
