@@ -160,10 +160,16 @@ final class AnnouncedTags implements RegistryWriter.Part {
     }
   }
 
-  /** Starts to withhold new registrations if an entry is not saved, and returns whether it has. */
+  /**
+   * If an entry is not saved, discards the plan of {@link #set}, starts to withhold new
+   * registrations, and returns true.
+   */
   boolean withholdUnsaved() {
     boolean starts = file != null && !isWithholding && !saved.containsAll(own.services());
-    isWithholding |= starts;
+    if (starts) {
+      isWithholding = true;
+      finish(/* isConfirmed= */ false);
+    }
     return starts;
   }
 

@@ -369,11 +369,13 @@ class DurableRegistryTest {
   @ValueSource(booleans = {false, true})
   void keepsAnUnsavedEntryOutOfTheTagsUnlessANodeNeedsIt(boolean hasLegacyNodes) {
     try (ServiceRecordFixture record = new ServiceRecordFixture(services, copies)) {
+      save(register(79));
+      ServiceTags old = announce(EMPTY);
       save(register(80));
-      assertThat(services.plan(EMPTY).tags().entries(ServiceTags.SVC)).hasSize(1);
+      assertThat(services.plan(old).tags().entries(ServiceTags.SVC)).hasSize(1);
       record.hasLegacyNodes = hasLegacyNodes;
       beforeWrite = this::failWrite;
-      ServiceTags tags = announce(announce(EMPTY));
+      ServiceTags tags = announce(announce(old));
       assertThat(tags.entries(ServiceTags.SVC)).hasSize(hasLegacyNodes ? 1 : 0);
       assertThat(record.all()).hasSize(1);
 
