@@ -51,7 +51,9 @@ import org.junit.jupiter.api.io.TempDir;
 class HistoryIT {
   private static final int OPERATIONS_PER_FAULT = 500;
   private static final int CLIENTS_PER_API = 4;
-  private static final int ROUNDS_PER_CLUSTER = 6;
+  private static final int ROUNDS_PER_CLUSTER = 3;
+  private static final int KILLS_PER_ROUND = 8;
+  private static final int MAX_SECONDS_BEFORE_KILLS = 120;
 
   /** Parts of the content of any file, a directory, a registration, a drain and a key. */
   private static final List<String> SYNCED = List.of("", "DIRECTORY", "\"ID\"", "\"p/s", "value");
@@ -81,6 +83,7 @@ class HistoryIT {
   private final Set<Type> types = types(System.getProperty("faults.types", ""));
   private final Map<String, Integer> completed = new TreeMap<>();
   private int operations;
+  private int rounds;
   private int kills;
   private int reloads;
 
@@ -101,10 +104,10 @@ class HistoryIT {
                 && (!types.contains(Type.KILL) || kills >= wanted / OPERATIONS_PER_FAULT)
                 && (!types.contains(Type.DISK) || faults.hits() >= wanted / OPERATIONS_PER_FAULT);
     for (int number = 0; !isDone.getAsBoolean(); number++) {
-      Cluster cluster = new Cluster(number, faults, trial.random());
+      Cluster cluster = new Cluster(number, faults, new Random(trial.random().nextLong()));
       cluster.verify();
       for (int i = 0; i < ROUNDS_PER_CLUSTER && !isDone.getAsBoolean(); i++) {
-        cluster.runRound();
+        cluster.runRound(wanted);
         cluster.verify();
         operations = cluster.operations();
       }
@@ -136,8 +139,8 @@ class HistoryIT {
         SigningKey.Pair key = SigningKey.generate("ops");
         HistoryNode.writePrivate(temp.resolve("ops.key"), key.text());
         settings +=
-            "config.trusted: ['%s']\nconfig.signing_key_file: %s\n"
-                .formatted(key.publicKey(), temp.resolve("ops.key"));
+            "config.fleet: history\nconfig.trusted: ['%s']\nconfig.signing_key_file: %s\n"
+                .formatted(key.publicKey().text(), temp.resolve("ops.key"));
       }
       boolean usesJournal = random.nextBoolean();
       boolean hasSocket = random.nextInt(4) > 0;
@@ -181,7 +184,7 @@ class HistoryIT {
       return earlierOperations + clients.operations();
     }
 
-    void runRound() throws Exception {
+    void runRound(int wanted) throws Exception {
       List<Client> all = new ArrayList<>(List.<Client>of(clients::observe));
       if (types.contains(Type.KEYS)) {
         all.addAll(Collections.<Client>nCopies(CLIENTS_PER_API, clients::useKeys));
@@ -200,7 +203,14 @@ class HistoryIT {
           Random own = new Random(random.nextLong());
           running.add(threads.submit(() -> run(client, own)));
         }
-        for (int i = 3 + random.nextInt(5); i > 0; i--) {
+        // A JVM that has just started is slow, so most operations precede the first kill.
+        Random early = new Random(random.nextLong());
+        int target = Math.min(wanted, ++rounds * OPERATIONS_PER_FAULT * KILLS_PER_ROUND);
+        for (int i = 0; i < MAX_SECONDS_BEFORE_KILLS && operations() < target; i++) {
+          disturbDisk(List.of(0, 20, 100), early);
+          Moment.after(Duration.ofSeconds(1));
+        }
+        for (int i = KILLS_PER_ROUND; i > 0; i--) {
           causeFaults(/* isLast= */ i == 1);
         }
       } finally {
@@ -225,28 +235,25 @@ class HistoryIT {
       }
     }
 
+    private void disturbDisk(List<Integer> stalls, Random random) throws IOException {
+      faults.disarm();
+      if (types.contains(Type.DISK)) {
+        Duration stall = Duration.ofMillis(pick(stalls, random));
+        boolean fails = random.nextInt(3) > 0 || stall.isZero();
+        faults.disturbSyncs(1 + random.nextInt(2), pick(SYNCED, random), stall, fails);
+      }
+    }
+
     private void causeFaults(boolean isLast) throws IOException, InterruptedException {
-      // Stalls and restarts leave little time for operations, so the clients first catch up.
-      for (int i = 0; i < 20 && operations() < OPERATIONS_PER_FAULT * kills; i++) {
-        Moment.after(Duration.ofMillis(100));
-      }
-      for (int i = 0; i < 2; i++) {
-        faults.disarm();
-        if (types.contains(Type.DISK)) {
-          // After a second, tag updates stop waiting for the disk.
-          Duration stall =
-              Duration.ofMillis(pick(List.of(0, 0, 20, 20, 50, 100, 100, 1500), random));
-          boolean fails = random.nextInt(3) > 0 || stall.isZero();
-          faults.disturbSyncs(1 + random.nextInt(2), pick(SYNCED, random), stall, fails);
-        }
-        Moment.within(Duration.ofMillis(800), random);
-      }
-      if (types.contains(Type.RELOAD) && random.nextInt(4) == 0) {
+      // After a second, tag updates stop waiting for the disk.
+      disturbDisk(List.of(0, 20, 100, 1500), random);
+      Moment.within(Duration.ofMillis(800), random);
+      if (types.contains(Type.RELOAD) && random.nextInt(6) == 0) {
         first.reload();
         reloads++;
         Moment.within(Duration.ofMillis(500), random);
       }
-      if (types.contains(Type.KILL) && (!isLast || random.nextBoolean())) {
+      if (types.contains(Type.KILL)) {
         kill();
         isRunning = !isLast; // Later writes could hide what the kill has lost.
         first.start();
@@ -260,7 +267,7 @@ class HistoryIT {
       if (random.nextInt(4) > 0) {
         faults.killAfterWriting(
             random.nextInt(3) == 0 ? "announced.json" : pick(STATE_FILES, random));
-        boolean unused = daemon.process().waitFor(1500, TimeUnit.MILLISECONDS);
+        boolean unused = daemon.process().waitFor(1200, TimeUnit.MILLISECONDS);
       }
       daemon.process().destroyForcibly();
       assertThat(daemon.status()).isEqualTo(137);
