@@ -209,6 +209,9 @@ class HistoryIT {
         for (int i = 0; i < MAX_SECONDS_BEFORE_KILLS && operations() < target; i++) {
           disturbDisk(List.of(0, 20, 100), early);
           Moment.after(Duration.ofSeconds(1));
+          for (Future<?> failed : running.stream().filter(Future::isDone).toList()) {
+            failed.get();
+          }
         }
         for (int i = KILLS_PER_ROUND; i > 0; i--) {
           causeFaults(/* isLast= */ i == 1);
