@@ -305,7 +305,7 @@ public final class ConfigStore {
    * @throws RejectedException also if the file would be too long or there are too many keys
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
-    return store(List.of(update), origin).singleResult();
+    return store(List.of(update), origin, /* replacesSameNumber= */ true).singleResult();
   }
 
   /**
@@ -316,10 +316,11 @@ public final class ConfigStore {
    */
   public List<UpdateResult> applyAll(List<Update> updates, String origin)
       throws InterruptedException {
-    return store(updates, origin).results();
+    return store(updates, origin, /* replacesSameNumber= */ true).results();
   }
 
-  private UpdateTransaction store(List<Update> updates, String origin) throws InterruptedException {
+  UpdateTransaction store(List<Update> updates, String origin, boolean replacesSameNumber)
+      throws InterruptedException {
     // Avoids Instant.toString, which loads a formatter and takes longer than the whole update.
     String time = LocalDateTime.ofEpochSecond(clock.millis() / 1000, 0, ZoneOffset.UTC).toString();
     time += time.length() == "2026-11-25T08:30".length() ? ":00Z" : "Z";
@@ -329,7 +330,7 @@ public final class ConfigStore {
           new UpdateTransaction(
               this, files, Math.max(1, history), time, KeyHistoryFile.origin(origin));
       for (Update update : updates) {
-        transaction.add(update);
+        transaction.add(update, replacesSameNumber);
       }
       transaction.commit();
       return transaction;

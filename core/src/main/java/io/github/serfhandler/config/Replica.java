@@ -347,7 +347,12 @@ public final class Replica {
    * @throws StoreException if a file cannot be written
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
-    return apply(update, origin, false);
+    return apply(update, check(update, origin, false), /* replacesSameNumber= */ true);
+  }
+
+  /** Applies an update unless its version number is taken, and returns whether it did. */
+  public boolean applyFirst(Update update, String origin) throws InterruptedException {
+    return apply(update, check(update, origin, false), /* replacesSameNumber= */ false).changed();
   }
 
   /**
@@ -355,15 +360,15 @@ public final class Replica {
    * that it was received.
    */
   public UpdateResult received(Update update, String origin) throws InterruptedException {
-    return apply(update, origin, true);
+    return apply(update, check(update, origin, true), /* replacesSameNumber= */ true);
   }
 
-  private UpdateResult apply(Update update, String origin, boolean wasOnNetwork)
+  private UpdateResult apply(Update update, String origin, boolean replacesSameNumber)
       throws InterruptedException {
-    String checked = check(update, origin, wasOnNetwork);
+
     UpdateResult result;
     try {
-      result = store.apply(update, checked);
+      result = store.store(List.of(update), origin, replacesSameNumber).singleResult();
     } catch (StoreException e) {
       missed(update.key(), update.version(), String.valueOf(e.getMessage()));
       throw e;

@@ -66,16 +66,16 @@ final class UpdateTransaction {
   }
 
   /** Adds an update; if that fails, its result says why. */
-  void add(Update update) {
+  void add(Update update, boolean replacesSameNumber) {
     try {
-      compareAndAdd(update);
+      compareAndAdd(update, replacesSameNumber);
     } catch (RejectedException | StoreException e) {
       failure = e;
       results.add(UpdateResult.error(update, e));
     }
   }
 
-  private void compareAndAdd(Update update) {
+  private void compareAndAdd(Update update, boolean replacesSameNumber) {
     Key key = update.key();
     if (pendingKeys.contains(key) || pendingBytes > MAX_PENDING_BYTES) {
       commit();
@@ -91,6 +91,10 @@ final class UpdateTransaction {
     }
     VisibleFile file = stored.file();
     Version version = stored.version();
+    if (!replacesSameNumber && version != null && version.number() == update.version().number()) {
+      results.add(new UpdateResult(Result.OLDER_OR_EQUAL, version, Optional.empty()));
+      return;
+    }
     boolean isNewer = version == null || stored.isReplacedBy(update, version);
     Optional<String> notice = conflict(update, version, isNewer);
     if (version != null && !isNewer) {

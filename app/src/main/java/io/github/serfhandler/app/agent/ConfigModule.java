@@ -65,7 +65,7 @@ final class ConfigModule implements AgentModule {
                             SignatureExchange.PATH,
                             SignatureExchange.MAX_REQUEST_BYTES,
                             SignatureExchange.route(
-                                secret, replica, ownPublicKey(), running::knowsProducts))));
+                                secret, replica, ownPublicKey(), replica::knowsProducts))));
   }
 
   /** Returns the trusted key with which this daemon signs, if any. */

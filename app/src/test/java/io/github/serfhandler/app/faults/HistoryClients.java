@@ -37,8 +37,8 @@ final class HistoryClients {
   /** Pairs and configuration that clients write through the API. */
   private static final List<String> KEYS = List.of("pair/0", "pair/1", "p/k0", "p/k1");
 
-  /** A command numbers its version as another node would, so its key has no concurrent writer. */
-  private static final String COMMAND_KEY = "p/command";
+  /** The key that commands write too. */
+  private static final String COMMAND_KEY = "p/k1";
 
   private static final List<String> SERVICES = List.of("s0", "s1", "s2");
   private static final Register NODE_MAINTENANCE = new Register("node maintenance", 0);
@@ -148,7 +148,7 @@ final class HistoryClients {
   }
 
   private static Map<String, Pair> pairs(Reply reply) {
-    Map<String, Pair> found = new TreeMap<>(Map.of(COMMAND_KEY, Pair.ABSENT));
+    Map<String, Pair> found = new TreeMap<>();
     KEYS.forEach(key -> found.put(key, Pair.ABSENT));
     for (JsonValue one : reply.status() == 404 ? JsonArray.EMPTY : reply.json().asArray()) {
       byte[] content = Base64.getDecoder().decode(one.required("Value").asText());
@@ -175,7 +175,7 @@ final class HistoryClients {
     String value = nextValue();
     String file = Files.writeString(temp.resolve("value.json"), content(value)).toString();
     long call = log.now();
-    Run run = node.command("config", "publish", "p", "command", file, "--wait", "--timeout=3s");
+    Run run = node.command("config", "publish", "p", "k1", file, "--wait", "--timeout=3s");
     assertThat(run.status()).as(run.toString()).isIn(0, 1);
     boolean isDone = run.status() == 0;
     log.write(call, new Register(COMMAND_KEY, 0), value, isDone ? Outcome.OK : Outcome.UNKNOWN);

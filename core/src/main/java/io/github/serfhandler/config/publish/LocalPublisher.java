@@ -6,10 +6,10 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +25,9 @@ import java.util.function.UnaryOperator;
  * Version}.
  */
 public final class LocalPublisher {
+  /** How long to wait for a command that publishes the same key. All other writes wait too. */
+  private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(3);
+
   private final Replica replica;
   private final Broadcaster broadcaster;
   private final UnaryOperator<Update> signer;
@@ -51,7 +54,7 @@ public final class LocalPublisher {
    * @param condition decides whether to publish, given the newest version, which is empty if the
    *     key has never existed
    * @param origin how the update arrived, for the history
-   * @return false if the condition is not met or a concurrent update from another node won
+   * @return false if the condition is not met
    * @throws RejectedException if the nodes would not accept the update
    * @throws TooLongException if the update fits into no message
    * @throws io.github.serfhandler.files.StoreException if a file cannot be written
@@ -93,21 +96,23 @@ public final class LocalPublisher {
     }
     Update signed = signer.apply(update);
     broadcaster.requireSendable(signed);
-    UpdateResult result;
+    boolean isStored;
     try (VersionClaim claim = new VersionClaim(replica.store())) {
-      if (claim.acquire(signed).isPresent()) {
-        return publish(key, content, condition, origin); // Another publisher came first.
-      }
-      result = replica.apply(signed, origin);
+      isStored =
+          claim.acquire(signed, CLAIM_TIMEOUT).isEmpty() && replica.applyFirst(signed, origin);
     } catch (StoreException e) {
       if (replica.store().hasRecord(key)) {
         uncertain.add(key);
       }
       throw e;
     }
+    if (!isStored) { // Another publisher has taken the number.
+      return !newest.equals(replica.store().newest(key))
+          && publish(key, content, condition, origin);
+    }
     uncertain.remove(key);
     broadcaster.send(key);
-    return result.stored().equals(signed.version());
+    return true;
   }
 
   /** Throws a {@link RejectedException} unless this node stores a product. */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * locks.
  */
 public final class VersionClaim implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
   private static final long RETRY_MILLIS = 10;
 
   private final ConfigStore store;
@@ -47,7 +47,7 @@ public final class VersionClaim implements AutoCloseable {
    * @return the stored version that has taken the number; empty if the caller may publish
    * @throws StoreException if the other publisher does neither in time
    */
-  public Optional<Version> acquire(Update update) throws InterruptedException {
+  public Optional<Version> acquire(Update update, Duration timeout) throws InterruptedException {
     long number = update.version().number();
     long start = System.nanoTime();
     while (true) {
@@ -56,7 +56,7 @@ public final class VersionClaim implements AutoCloseable {
       if (isHeld || taken.isPresent()) {
         return taken;
       }
-      if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+      if (System.nanoTime() - start > timeout.toNanos()) {
         throw new StoreException(
             "cannot lock",
             file,

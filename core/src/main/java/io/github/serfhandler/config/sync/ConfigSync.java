@@ -117,7 +117,7 @@ public final class ConfigSync
   private final AtomicInteger digestBytes = new AtomicInteger();
 
   private final CountDownLatch ended = new CountDownLatch(1);
-  private volatile boolean knowsProducts;
+
   private volatile boolean closing;
   private volatile boolean refreshNow = true;
   private volatile boolean isSerfAvailable;
@@ -208,11 +208,6 @@ public final class ConfigSync
     if (server != null) {
       server.route(path, maxBytes, route);
     }
-  }
-
-  /** Returns whether the first discovery pass has set {@link Replica#shared}. */
-  public boolean knowsProducts() {
-    return knowsProducts;
   }
 
   /** Returns the Serf tag that announces the peer port; empty if this process serves none. */
@@ -409,7 +404,7 @@ public final class ConfigSync
     antiEntropy.clusterSize(nodes);
     snapshot = current;
     subscribe(now);
-    knowsProducts = true;
+
     if (healed) {
       if (refreshNow) { // Otherwise the first digest would report an empty directory.
         refreshAll(now);

@@ -245,7 +245,7 @@ public final class Publication {
       return update;
     }
     while (true) {
-      Optional<Version> taken = claim.acquire(update);
+      Optional<Version> taken = claim.acquire(update, StorageCheck.TIMEOUT);
       if (taken.isEmpty()) {
         return update;
       }

@@ -37,7 +37,7 @@ public final class StorageCheck {
   static final Duration GOSSIP_TIME = Duration.ofSeconds(1);
 
   /** How long a node that has just responded may take to store the update. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** The number of nodes that are asked first, if this node does not store the product. */
   private static final int SAMPLE = 3;

@@ -31,6 +31,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -521,7 +522,7 @@ class KeyWriterTest {
     Update command = Update.of(new Key("shop", "db"), 2, JsonObject.EMPTY);
     FutureTask<String> cas = new FutureTask<>(() -> put(path, "{'a': 2}"));
     try (VersionClaim claim = new VersionClaim(store)) {
-      assertThat(claim.acquire(command)).isEmpty();
+      assertThat(claim.acquire(command, Duration.ZERO)).isEmpty();
       assertThat(put("shop/other", "{}")).isEqualTo("true");
       new Thread(cas).start();
       await()
@@ -535,5 +536,25 @@ class KeyWriterTest {
       var unused = store.apply(command, "test");
       assertThat(cas.get(60, SECONDS)).isEqualTo("false");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aVersionThatArrivesDuringTheValidationComesFirst(boolean isCas) throws Exception {
+    Key key = new Key("shop", "db");
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    Replica replica =
+        new Replica(
+            store,
+            Trust.EVERYONE,
+            update -> {
+              var unused = store.apply(Update.ofDeletion(key, 2), "gossip");
+              return Optional.empty();
+            });
+    replica.keep("shop");
+    keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
+    assertThat(put("shop/db" + (isCas ? "?cas=" + modifyIndex("shop/db") : ""), "{'a': 1}"))
+        .isEqualTo(String.valueOf(!isCas));
+    assertThat(store.newest(key).orElseThrow().number()).isEqualTo(isCas ? 2 : 3);
   }
 }
