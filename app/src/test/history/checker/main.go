@@ -67,6 +67,25 @@ func step(current, input, _ any) []any {
 	}
 }
 
+// extend lets each gossiped write last ten seconds longer, or until its value is first read.
+// Without a bound, the search would try every subset of these writes.
+func extend(history []porcupine.Operation) {
+	firstRead := map[string]int64{}
+	for _, entry := range history {
+		if op := entry.Input.(operation); op.Action == "read" && firstRead[op.Value] == 0 {
+			firstRead[op.Value] = op.Return
+		}
+	}
+	for i, entry := range history {
+		if op := entry.Input.(operation); op.Outcome == "GOSSIPED" {
+			history[i].Return += int64(10 * time.Second)
+			if read := firstRead[op.Value]; read > op.Call {
+				history[i].Return = read
+			}
+		}
+	}
+}
+
 // explain prints the operations around the first one that no order can explain.
 func explain(history []porcupine.Operation, info porcupine.LinearizationInfo) {
 	explained := map[int]bool{}
@@ -113,6 +132,7 @@ func main() {
 	status := 0
 	for name, history := range objects {
 		sort.Slice(history, func(i, j int) bool { return history[i].Call < history[j].Call })
+		extend(history)
 		switch result, info := porcupine.CheckOperationsVerbose(model.ToModel(), history, time.Minute); result {
 		case porcupine.Illegal:
 			fmt.Printf("%s is not linearizable:\n", name)

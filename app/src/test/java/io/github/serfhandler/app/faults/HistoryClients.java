@@ -178,7 +178,7 @@ final class HistoryClients {
     Run run = node.command("config", "publish", "p", "k1", file, "--wait", "--timeout=3s");
     assertThat(run.status()).as(run.toString()).isIn(0, 1);
     boolean isDone = run.status() == 0;
-    log.write(call, new Register(COMMAND_KEY, 0), value, isDone ? Outcome.OK : Outcome.UNKNOWN);
+    log.write(call, new Register(COMMAND_KEY, 0), value, isDone ? Outcome.OK : Outcome.GOSSIPED);
     if (isDone) {
       count("publish commands");
     }

@@ -26,8 +26,10 @@ final class OperationLog {
     REFUSED,
     /** There was nothing to remove, which must still be true after a kill. */
     ABSENT,
-    /** The write may take effect until the end of the round. Once it is read, it must last. */
+    /** The write may have taken effect. Once it is read, it must last. */
     UNKNOWN,
+    /** Like {@link #UNKNOWN}, but another node may still pass the write on. */
+    GOSSIPED,
     /** The write may have applied in memory, so a kill can lose it even after it was read. */
     UNSAVED
   }
@@ -89,7 +91,7 @@ final class OperationLog {
             .put("Value", value)
             .put("Outcome", outcome.name())
             .put("Call", call)
-            .put("Return", outcome == Outcome.UNKNOWN ? Long.MAX_VALUE : now())
+            .put("Return", now())
             .build()
             .compact());
   }
