@@ -19,6 +19,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.kv.KeyTable.Pair;
 import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.Sender;
 import java.io.UncheckedIOException;
@@ -232,6 +233,30 @@ public final class KeyView implements AutoCloseable {
           "this node has no product to store the key in; set the tag products of its Serf agent, or wait until the Serf agent responds");
     }
     return PlainPair.key(product, name);
+  }
+
+  /**
+   * Fails if a write asks for a datacenter in which it would not take effect.
+   *
+   * @param datacenter the parameter {@code dc}; empty if it is missing
+   */
+  void requireDatacenter(String datacenter, String name) {
+    Set<String> local = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    local.addAll(Objects.requireNonNullElse(ownProducts, Set.<String>of()));
+    local.add(defaultProduct);
+    KvMapping.folderProduct(name, index.products()).ifPresent(local::add);
+    if (!datacenter.isEmpty() && !local.contains(datacenter)) {
+      String hint =
+          isProduct(datacenter)
+              ? ""
+              : NameSuggestions.hint(datacenter, List.copyOf(clusterProducts));
+      throw new HttpException(
+          500,
+          "No path to datacenter: this node does not belong to the product %s%s"
+              .formatted(
+                  SafeText.quote(datacenter),
+                  hint.isEmpty() ? "; omit dc, or write on a node of that product" : hint));
+    }
   }
 
   /** Returns whether a client may read the keys of a product. */

@@ -154,6 +154,7 @@ final class KeyWriter implements AutoCloseable {
     if (!keys.isEnabled()) {
       throw new HttpException(403, "the key-value API is disabled; set api.kv: on");
     }
+    keys.requireDatacenter(request.parameter("dc").orElse(""), KeyValues.name(request));
     for (String lock : List.of("acquire", "release")) {
       if (request.query().containsKey(lock)) {
         throw new HttpException(

@@ -557,4 +557,12 @@ class KeyWriterTest {
         .isEqualTo(String.valueOf(!isCas));
     assertThat(store.newest(key).orElseThrow().number()).isEqualTo(isCas ? 2 : 3);
   }
+
+  @Test
+  void changesNothingForAnotherDatacenter() throws Exception {
+    assertThat(put("a?dc=Shop", "1")).isEqualTo("true");
+    assertThat(put("a?dc=shpo", "2")).startsWith("500 ").contains("did you mean shop");
+    assertThat(send("DELETE", "a?dc=blog", "").statusCode()).isEqualTo(500);
+    assertThat(get("a")).isEqualTo("1");
+  }
 }
