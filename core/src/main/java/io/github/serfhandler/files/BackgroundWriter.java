@@ -5,6 +5,8 @@ import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,9 @@ public final class BackgroundWriter implements AutoCloseable {
   private static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** The writers that are started and not yet closed. */
+  private static final Set<BackgroundWriter> OPEN = ConcurrentHashMap.newKeySet();
 
   private final String name;
   private final Runnable write;
@@ -54,6 +59,9 @@ public final class BackgroundWriter implements AutoCloseable {
   /** Makes later requests run in the background. Idempotent. */
   public void start() {
     worker.start(name, this::step, log);
+    if (isStarted()) {
+      OPEN.add(this);
+    }
   }
 
   /** Returns whether requests run in the background. */
@@ -154,11 +162,23 @@ public final class BackgroundWriter implements AutoCloseable {
 
   void close(Duration timeout) {
     WorkerThread.closeAll(List.of(worker), timeout);
+    OPEN.remove(this);
     if (worker.isAlive()) {
       log.log(Level.WARNING, abandoned(name));
     } else {
       long unused = step();
     }
+  }
+
+  /** Logs the pending writes of all writers, for a process that ends before it can close them. */
+  public static void logAbandoned() {
+    OPEN.stream()
+        .filter(BackgroundWriter::isPending)
+        .forEach(one -> one.log.log(Level.WARNING, abandoned(one.name)));
+  }
+
+  private synchronized boolean isPending() {
+    return written < requested;
   }
 
   /** Returns the warning for writes for which a shutdown or reload has stopped waiting. */

@@ -76,4 +76,17 @@ class BackgroundWriterTest {
         .asString()
         .startsWith("WARNING abandoning the pending writes of test:");
   }
+
+  @Test
+  void namesPendingWritesIfTheProcessEndsFirst() throws InterruptedException {
+    writer.start();
+    BackgroundWriter.logAbandoned();
+    assertThat(log.lines()).isEmpty();
+    change();
+    begun.acquire();
+    BackgroundWriter.logAbandoned();
+    disk.release();
+    writer.close();
+    assertThat(log.lines()).singleElement().asString().contains("pending writes of test:");
+  }
 }

@@ -214,6 +214,7 @@ public final class Daemon {
   }
 
   private static void logAbandonedWrite(BackgroundLog log) {
+    BackgroundWriter.logAbandoned();
     DiskAccess.stalled()
         .ifPresent(file -> LOG.log(Level.WARNING, BackgroundWriter.abandoned(file.toString())));
     log.close();
