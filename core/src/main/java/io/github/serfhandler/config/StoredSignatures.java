@@ -73,6 +73,22 @@ public final class StoredSignatures {
     return new Page(List.copyOf(versions), bucket);
   }
 
+  /** Returns the keys whose signature is trusted now, but would not be with other public keys. */
+  public List<Key> losingTrust(Trust next) throws InterruptedException {
+    List<Key> keys = new ArrayList<>();
+    for (int bucket = 0; bucket < BUCKETS; ) {
+      Page page = list(bucket);
+      for (Signed one : page.versions) {
+        if (!next.hasSigned(one.key, one.version, one.signature)
+            && replica.trust().hasSigned(one.key, one.version, one.signature)) {
+          keys.add(one.key);
+        }
+      }
+      bucket = page.next;
+    }
+    return keys.stream().sorted().toList();
+  }
+
   /** Returns the keys for which a rolling update has staged a version on this node. */
   public List<Key> staged() {
     return files.stagedKeys().stream()

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.StagedVersion;
+import io.github.serfhandler.config.StoredSignatures;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -173,5 +174,16 @@ class ResignerTest {
       fetcher.pull("shop", "node1");
       await().until(() -> fresh.replica.newest(DB).isPresent());
     }
+  }
+
+  @Test
+  void namesTheKeysThatDependOnAPublicKey() throws Exception {
+    PeerNode node =
+        node("a", BOTH, key(OLD).sign(update("db", 1, 1)), key(NEW).sign(update("web", 1, 1)));
+    StoredSignatures stored = new StoredSignatures(node.replica);
+    Trust next = Trust.of(List.of(NEW.publicKey()));
+    assertThat(stored.losingTrust(next)).containsExactly(DB);
+    Resigner unused = resign();
+    assertThat(stored.losingTrust(next)).isEmpty();
   }
 }

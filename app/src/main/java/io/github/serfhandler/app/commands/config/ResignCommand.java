@@ -115,7 +115,7 @@ final class ResignCommand {
     }
     if (isIncomplete) {
       throw new FailedException(
-          "keep trusting the old key; correct the errors above, and run this command again");
+          "some configuration may still depend on the old key; correct the errors above, and run this command again");
     }
     if (!isDryRun) {
       invocation.print("all nodes have confirmed that their configuration depends on no other key");
@@ -187,7 +187,7 @@ final class ResignCommand {
                   && node.trusted().stream().noneMatch(one -> one.key().equals(own.key()))) {
                 notReady.put(
                     name,
-                    "the key %s is not trusted yet; run there: serf-handler join --trust OLD --trust NEW"
+                    "the key %s is not trusted yet, or was mistyped; run there: serf-handler join --trust OLD --trust NEW"
                         .formatted(label(own)));
                 blocked.addAll(node.products());
               }

@@ -1,6 +1,9 @@
 package io.github.serfhandler.app.commands.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
@@ -12,13 +15,20 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.StoredSignatures;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -40,6 +50,9 @@ record NodeChange(
     Optional<String> conflict = setup.signingConflict(node.settings());
     if (conflict.isPresent()) {
       throw new FailedException(conflict.get());
+    }
+    if (setup.signing().isPresent()) {
+      warnOfDistrust(setup.signing().get().keys());
     }
     MemberChecks checks = new MemberChecks(node, keyring);
     String name = node.nodeName(setup.name());
@@ -83,6 +96,26 @@ record NodeChange(
       checks.awaitSeen();
     }
     return options.summarize(hasChanges);
+  }
+
+  /** Names what depends on a dropped key. It only warns, because that key may have been stolen. */
+  private void warnOfDistrust(List<PublicKey> next) throws InterruptedException {
+    Invocation service = options.invocation().with(node.settings());
+    if (next.containsAll(service.settings().value(SettingsTable.CONFIG_TRUSTED))) {
+      return;
+    }
+    try {
+      Replica replica = Factories.replica(service.settings(), service.configStore());
+      replica.share(replica.store().products());
+      List<Key> keys = new StoredSignatures(replica).losingTrust(Trust.of(next));
+      if (!keys.isEmpty()) {
+        service.warn(
+            "--trust omits the key that has signed %s, so new machines will reject these versions; to sign them again, run: serf-handler config resign --signing-key=FILE --trusted=OLD --trusted=NEW"
+                .formatted(Names.of(keys, ", ", 20)));
+      }
+    } catch (RejectedException | StoreException e) {
+      service.warn("cannot check what depends on the key that --trust omits: " + e.getMessage());
+    }
   }
 
   private static void requireUnusedName(String name, NodeSetup setup, KnownNodes known) {
