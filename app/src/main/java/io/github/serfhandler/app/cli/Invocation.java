@@ -8,9 +8,12 @@ import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore;
 import java.io.PrintStream;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,7 @@ public final class Invocation {
   private final List<String> arguments;
   private final PrintStream out;
   private final PrintStream err;
+  private final Set<String> warned = Collections.synchronizedSet(new HashSet<>());
   private final AtomicReference<@Nullable StopSignal> stopSignal;
 
   @GuardedBy("this")
@@ -162,6 +166,15 @@ public final class Invocation {
 
   public void warn(String text) {
     report("warning: " + text);
+  }
+
+  /**
+   * Prints a warning unless this method has already printed it, as for another key of an import.
+   */
+  public void warnOnce(String text) {
+    if (warned.add(text)) {
+      warn(text);
+    }
   }
 
   /** Prints a diff, in colour if standard output is a terminal. */

@@ -17,7 +17,7 @@ import java.util.TreeSet;
  * Stateless.
  *
  * <p>A permanent node has a copy if its status lists the product. If it is down, its tags decide,
- * so that a reboot causes no warning. If its list is incomplete, it is assumed to have one.
+ * so that a reboot causes no warning. If its list is incomplete, a note replaces the warning.
  */
 public final class EphemeralCopies {
   private EphemeralCopies() {}
@@ -49,13 +49,21 @@ public final class EphemeralCopies {
                 });
       }
     }
+    Set<String> uncertain = new TreeSet<>();
     for (Node node : catalog.nodes()) {
       if (!holders.isEmpty() && !node.isEphemeral() && node.status() != MemberStatus.LEFT) {
         holders.keySet().removeIf(product -> hasCopy(node, product, status));
+        NodeStatus response = status.answers().get(node.name());
+        holders.keySet().stream()
+            .filter(product -> response != null && mayOmit(response, product))
+            .forEach(uncertain::add);
       }
     }
     return holders.entrySet().stream()
-        .map(one -> problem(one.getKey()).on(one.getValue()))
+        .map(
+            one ->
+                (uncertain.contains(one.getKey()) ? note(one.getKey()) : problem(one.getKey()))
+                    .on(one.getValue()))
         .toList();
   }
 
@@ -65,9 +73,22 @@ public final class EphemeralCopies {
       return node.products().contains(product)
           && (node.status() == MemberStatus.FAILED || status.asked().contains(node.name()));
     }
+    return response.keys().containsKey(product);
+  }
+
+  private static Problem note(String product) {
+    return Problem.of(
+            Problem.Severity.NOTE,
+            ProblemCode.STATUS_INCOMPLETE,
+            "no permanent node has confirmed a copy of the configuration of " + product)
+        .because("a node has just started or reloaded, or cannot list all of its products")
+        .fix("to list the copies, run: serf-handler config status " + product)
+        .naming(product);
+  }
+
+  private static boolean mayOmit(NodeStatus response, String product) {
     Set<String> listed = response.keys().keySet();
-    return listed.contains(product)
-        || response.flags().contains(NodeStatus.Flag.KEYS_UNKNOWN)
+    return response.flags().contains(NodeStatus.Flag.KEYS_UNKNOWN)
         // A response that is too long omits the last products by name.
         || (response.flags().contains(NodeStatus.Flag.KEYS_OMITTED)
             && listed.stream().allMatch(name -> name.compareTo(product) < 0));

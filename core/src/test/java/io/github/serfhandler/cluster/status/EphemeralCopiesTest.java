@@ -70,8 +70,14 @@ class EphemeralCopiesTest {
 
   @Test
   void anIncompleteListMayOmitTheProduct() {
-    assertThat(problems(status("blog", KEYS).withFlag(Flag.KEYS_UNKNOWN, true))).isEmpty();
-    assertThat(problems(status("blog", KEYS).withFlag(Flag.KEYS_OMITTED, true))).isEmpty();
-    assertThat(problems(status("shop", KEYS).withFlag(Flag.KEYS_OMITTED, true))).hasSize(1);
+    assertThat(problems(status("blog", KEYS).withFlag(Flag.KEYS_UNKNOWN, true)))
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.STATUS_INCOMPLETE);
+    assertThat(problems(status("blog", KEYS).withFlag(Flag.KEYS_OMITTED, true)))
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.STATUS_INCOMPLETE);
+    assertThat(problems(status("shop", KEYS).withFlag(Flag.KEYS_OMITTED, true)))
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.CONFIG_ONLY_EPHEMERAL);
   }
 }

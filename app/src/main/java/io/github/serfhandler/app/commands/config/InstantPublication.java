@@ -10,7 +10,10 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -109,14 +112,30 @@ final class InstantPublication {
     }
     long rest = sent + StorageCheck.GOSSIP_TIME.toNanos() - System.nanoTime();
     TimeUnit.NANOSECONDS.sleep(Math.max(0, rest));
-    for (Entry entry : local.store().history(update.key())) {
-      Version kept = entry.version();
+    for (Version kept : storedVersions()) {
       if (kept.number() == update.version().number()) {
         if (!kept.equals(update.version())) {
           throw new OutdatedException(NodeResults.conflict(update), kept);
         }
         return;
       }
+    }
+  }
+
+  /** Returns this node's versions of the key, or only the newest if the user cannot read them. */
+  private List<Version> storedVersions() throws InterruptedException {
+    try {
+      return local.store().history(update.key()).stream().map(Entry::version).toList();
+    } catch (StoreException e) {
+      return cluster
+          .ask(update.key(), Set.of(cluster.self()), Duration.ZERO)
+          .knowing(Optional.of(update.version()))
+          .statuses()
+          .values()
+          .stream()
+          .flatMap(status -> status.key().stream())
+          .flatMap(key -> key.version().stream())
+          .toList();
     }
   }
 

@@ -271,7 +271,7 @@ final class Purge {
     }
     if (!isComplete) {
       throw new FailedException(
-          "the erasure of %s was not confirmed by %s; correct the reported errors, then check again: %s --version=%d"
+          "the erasure of %s was not confirmed by %s; correct any reported error, or wait until the nodes return, then check again: %s --version=%d"
               .formatted(
                   key, open.isEmpty() ? "any node" : NodeReasons.names(open), command, number));
     }

@@ -76,7 +76,13 @@ final class SetCommand {
         throw new FailedException(
             "%s was not changed: the new content is rejected: %s".formatted(key, e.reason()), e);
       } catch (OutdatedException e) {
-        if (attempt == MAX_ATTEMPTS || !local.awaitNewer(key, base.version(), content)) {
+        if (attempt == MAX_ATTEMPTS) {
+          throw new FailedException(
+              "%s was not changed: another publisher came first %d times; try again, or see: %s"
+                  .formatted(key, attempt, LocalCopy.command("history", key)),
+              e);
+        }
+        if (!local.awaitNewer(key, base.version(), content)) {
           throw local.outdatedError(key, base.version(), e);
         }
         invocation.note(

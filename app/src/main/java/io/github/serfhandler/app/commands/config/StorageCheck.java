@@ -75,7 +75,7 @@ public final class StorageCheck {
       if (cluster.withUnknownProducts().isEmpty()) {
         throw new FailedException("cannot change %s: %s".formatted(key, explainAbsence()));
       }
-      invocation.warn(
+      invocation.warnOnce(
           "no alive node has the product %s in its tags; only nodes that list it in their settings apply this change%s"
               .formatted(product, cluster.productHint(product)));
     }
@@ -227,7 +227,7 @@ public final class StorageCheck {
     Set<String> nodes = before.responding();
     if (!update.isDeletion() && !nodes.isEmpty() && nodes.stream().allMatch(cluster::isEphemeral)) {
       Problem problem = EphemeralCopies.problem(product);
-      invocation.warn(problem.text() + ": " + problem.reason() + "; " + problem.remedy());
+      invocation.warnOnce(problem.text() + ": " + problem.reason() + "; " + problem.remedy());
     }
   }
 }
