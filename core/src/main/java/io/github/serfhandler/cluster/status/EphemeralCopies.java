@@ -73,7 +73,8 @@ public final class EphemeralCopies {
       return node.products().contains(product)
           && (node.status() == MemberStatus.FAILED || status.asked().contains(node.name()));
     }
-    return response.keys().containsKey(product);
+    return response.keys().containsKey(product)
+        || (node.products().contains(product) && mayOmit(response, product));
   }
 
   private static Problem note(String product) {

@@ -80,4 +80,10 @@ class EphemeralCopiesTest {
         .extracting(Problem::code)
         .containsExactly(ProblemCode.CONFIG_ONLY_EPHEMERAL);
   }
+
+  @Test
+  void aMemberThatIsStartingHasACopy() {
+    answers.put("lb", status("blog", KEYS).withFlag(Flag.KEYS_UNKNOWN, true));
+    assertThat(problems("jobs", MemberStatus.ALIVE)).isEmpty();
+  }
 }

@@ -238,9 +238,13 @@ public final class Publication {
   /** Returns the planned update, under a higher number if another publisher has taken its own. */
   private Update claimed(Plan plan, VersionClaim claim) throws InterruptedException {
     Update update = plan.update;
+    // A daemon that has not responded may be restarting.
+    boolean isStoredHere =
+        plan.answers.responding().contains(cluster.self())
+            || local.stores(update.key().product(), cluster);
     if (plan.isUnchanged
         || invocation.given(VERSION).isPresent()
-        || !plan.answers.responding().contains(cluster.self())
+        || !isStoredHere
         || !Files.isDirectory(local.store().folder().resolve(StateFile.FOLDER))) {
       return update;
     }
