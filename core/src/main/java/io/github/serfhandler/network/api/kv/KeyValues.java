@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -147,22 +148,23 @@ public final class KeyValues implements AutoCloseable {
    */
   private CompletionStage<ServerResponse> read(
       ServerRequest request, KeySelection selection, long sent, int repeats) {
-    return view.current(selection)
-        .thenComposeAsync(
-            isCurrent -> {
-              if (!isCurrent && !request.query().containsKey("stale")) {
-                throw KeyView.behind(selection);
-              }
-              try {
-                return CompletableFuture.completedFuture(answer(request, selection, sent));
-              } catch (ReplacedException e) {
-                if (repeats == MAX_REPEATS) {
-                  throw new HttpException(500, String.valueOf(e.getMessage()));
-                }
-                return read(request, selection, sent, repeats + 1);
-              }
-            },
-            selection.isPrefix() ? bulkReader : reader);
+    CompletableFuture<Boolean> current = view.current(selection);
+    Executor executor = selection.isPrefix() ? bulkReader : reader;
+    return current.thenComposeAsync(
+        isCurrent -> {
+          if (!isCurrent && !request.query().containsKey("stale")) {
+            throw KeyView.behind(selection);
+          }
+          try {
+            return CompletableFuture.completedFuture(answer(request, selection, sent));
+          } catch (ReplacedException e) {
+            if (repeats == MAX_REPEATS) {
+              throw new HttpException(500, String.valueOf(e.getMessage()));
+            }
+            return read(request, selection, sent, repeats + 1);
+          }
+        },
+        current.isDone() ? Runnable::run : executor);
   }
 
   /** Thrown if the version in the view is no longer stored. */

@@ -310,6 +310,9 @@ public final class KeyView implements AutoCloseable {
         written(null);
       }
     }
+    if (written.isEmpty()) {
+      return CompletableFuture.completedFuture(true);
+    }
     List<Written> awaited = written.stream().filter(one -> mayBeIn(selection, one.key)).toList();
     if (awaited.isEmpty()
         || awaited.stream().anyMatch(one -> System.nanoTime() - one.nanos > MAX_DELAY.toNanos())) {
