@@ -204,11 +204,12 @@ public final class Catalog {
     for (ServiceRegistration service : node.services()) {
       Instances instances = instancesIn(all, service);
       List<Instance> list =
-          !isAlive
-              ? instances.failed
-              : service.starting() || service.isInMaintenance()
-                  ? instances.excluded
-                  : service.down() ? instances.down : instances.up;
+          switch (Verdict.of(service, isAlive ? Set.of() : Set.of(Verdict.Fact.NODE_GONE)).rule()) {
+            case NODE_GONE -> instances.failed;
+            case EXCLUDED -> instances.excluded;
+            case DOWN -> instances.down;
+            default -> instances.up;
+          };
       list.add(node.instance(service));
     }
   }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.catalog;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -239,5 +240,26 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       products.add(loss.product());
     }
     return products;
+  }
+
+  /**
+   * Adds to a current view the instances that the guard retained in this state, for at most the
+   * hold time.
+   */
+  public View addRetained(View current, Duration hold, Instant now) {
+    return current.retaining(
+        losses.stream()
+            .filter(
+                one -> one.retained() && !current.has(one.product(), one.service(), one.instance()))
+            .map(
+                one ->
+                    new RetainedInstance(
+                        one.product(),
+                        one.service(),
+                        one.instance(),
+                        one.at().plus(hold),
+                        one.cause()))
+            .filter(one -> one.until().isAfter(now))
+            .toList());
   }
 }

@@ -156,7 +156,7 @@ public final class MassLossGuard {
     pass.changed.forEach(pass::check);
     state = new GuardState(current, pass.losses, pass.joins, pass.wave);
     added = pass.added;
-    return pass.withRetained();
+    return current.retaining(pass.retained);
   }
 
   /** Returns the state that the next pass needs. */
@@ -608,21 +608,6 @@ public final class MassLossGuard {
         order.sort(Comparator.comparing(Loss::at));
         lost.removeAll(new HashSet<>(order.subList(0, replaced)));
       }
-    }
-
-    View withRetained() {
-      if (retained.isEmpty()) {
-        return current;
-      }
-      SortedMap<String, SortedMap<String, List<Instance>>> products =
-          View.mutableCopy(current.products());
-      for (RetainedInstance one : retained) {
-        View.add(
-            products.computeIfAbsent(one.product(), name -> new TreeMap<>()),
-            one.service(),
-            List.of(one.instance()));
-      }
-      return new View(products, current.down(), retained);
     }
   }
 }

@@ -235,6 +235,11 @@ public record ServiceRegistration(
    * Returns the entry for the {@code svc} tag, such as {@code shop/web:80} or {@code
    * shop/db:[::1]:5432}.
    */
+  /** Returns the name of the service with its product, such as {@code shop/web}. */
+  public String path() {
+    return product + "/" + service;
+  }
+
   @Override
   public String toString() {
     String text = product + "/" + service;

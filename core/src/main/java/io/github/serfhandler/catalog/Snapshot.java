@@ -1,6 +1,5 @@
 package io.github.serfhandler.catalog;
 
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -18,15 +17,13 @@ import java.util.stream.Stream;
  *
  * @param self the local node's name; empty if unknown
  * @param catalog all nodes and their services
- * @param view the services that are visible to this node, with the instances that it uses
+ * @param view the visible services, with the instances that are {@linkplain Verdict#isInRotation in
+ *     rotation}
  * @param distances the known round-trip times to other nodes, in milliseconds
  * @param lost the last known state of nodes that the Serf agent has forgotten but the view still
  *     contains
  * @param subscription the products that this node subscribes to or observes
- * @param allZones the view without the {@link ZonePreference}
- * @param unreachable the instances that {@link Reachability} has taken out of rotation
- * @param failing the endpoints that stay in rotation, but do not count towards the minimum of the
- *     {@link ZonePreference}
+ * @param allZones the same, with the instances that are {@linkplain Verdict#isPassing passing}
  */
 public record Snapshot(
     String self,
@@ -36,28 +33,11 @@ public record Snapshot(
     Map<String, Node> lost,
     ProductSubscription subscription,
     View allZones,
-    Set<Instance> unreachable,
-    Set<InetSocketAddress> failing) {
+    Rotation rotation) {
 
   public Snapshot {
     distances = Map.copyOf(distances);
     lost = Map.copyOf(lost);
-    // Set.copyOf takes quadratic time for consecutive ports, whose hashes cluster.
-    unreachable = Collections.unmodifiableSet(new HashSet<>(unreachable));
-    failing = Collections.unmodifiableSet(new HashSet<>(failing));
-  }
-
-  /** Creates a snapshot without failing endpoints. */
-  public Snapshot(
-      String self,
-      Catalog catalog,
-      View view,
-      Map<String, Double> distances,
-      Map<String, Node> lost,
-      ProductSubscription subscription,
-      View allZones,
-      Set<Instance> unreachable) {
-    this(self, catalog, view, distances, lost, subscription, allZones, unreachable, Set.of());
   }
 
   /** Creates a snapshot without a zone preference and without unreachable instances. */
@@ -68,7 +48,7 @@ public record Snapshot(
       Map<String, Double> distances,
       Map<String, Node> lost,
       ProductSubscription subscription) {
-    this(self, catalog, view, distances, lost, subscription, view, Set.of(), Set.of());
+    this(self, catalog, view, distances, lost, subscription, view, Rotation.of(view));
   }
 
   /** Creates a snapshot with no lost nodes that subscribes to all products of the view. */
@@ -87,14 +67,35 @@ public record Snapshot(
     return new Snapshot("", Catalog.EMPTY, view, Map.of());
   }
 
-  Snapshot with(View used, View ofAllZones, Set<Instance> removed) {
-    return new Snapshot(
-        self, catalog, used, distances, lost, subscription, ofAllZones, removed, failing);
+  /** Applies this node's observations and its zone preference to the result of the guard. */
+  public Snapshot select(Reachability seen, ZonePreference zones) {
+    if (seen.isUneventful() && zones.services().isEmpty()) {
+      return this;
+    }
+    Rotation next = Rotation.of(this, seen, zones);
+    Set<String> names = next.services().keySet();
+    View used = view.keeping(names, one -> next.verdict(one, this), Verdict::isInRotation);
+    View passing = view.keeping(names, one -> next.verdict(one, this), Verdict::isPassing);
+    return new Snapshot(self, catalog, used, distances, lost, subscription, passing, next);
   }
 
-  Snapshot withFailing(Set<InetSocketAddress> endpoints) {
-    return new Snapshot(
-        self, catalog, view, distances, lost, subscription, allZones, unreachable, endpoints);
+  /**
+   * Returns the verdict on any instance, including those of services that this node does not see.
+   */
+  public Verdict verdict(Instance instance) {
+    return rotation.verdict(instance, this);
+  }
+
+  /** Returns the instances that are out of rotation because this node cannot connect to them. */
+  public Set<Instance> unreachable() {
+    Set<Instance> all = new HashSet<>();
+    rotation.services().values().forEach(service -> all.addAll(service.unreachable()));
+    return all;
+  }
+
+  /** Returns whether an instance is in the zone of the local node, ignoring case. */
+  public boolean isInOwnZone(Instance instance) {
+    return zoneOf(instance.node()).equalsIgnoreCase(zoneOf(self));
   }
 
   /** Returns the zone of a node; empty if the node has none or is unknown. */

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -145,33 +147,47 @@ public record View(
   }
 
   /**
-   * Returns a copy in which some instances are out of rotation. Those that were only retained are
-   * removed altogether.
-   *
-   * @param excluded the instances by {@code PRODUCT/SERVICE}
+   * Returns a copy in which the named services keep only the instances with an accepted verdict.
+   * The others are out of rotation, or removed altogether if they were only retained.
    */
-  View without(Map<String, Set<Instance>> excluded) {
-    if (excluded.isEmpty()) {
-      return this;
-    }
+  View keeping(
+      Set<String> services, Function<Instance, Verdict> verdicts, Predicate<Verdict> isKept) {
     SortedMap<String, SortedMap<String, List<Instance>>> used = mutableCopy(products);
     SortedMap<String, SortedMap<String, List<Instance>>> unused = mutableCopy(down);
-    Map<String, Set<Instance>> lost = retainedByService();
-    excluded.forEach(
-        (name, instances) -> {
-          String[] parts = name.split("/", 2);
-          List<Instance> rest = new ArrayList<>(instances(parts[0], parts[1]));
-          rest.removeAll(instances);
-          Objects.requireNonNull(used.get(parts[0])).put(parts[1], rest);
-          List<Instance> announced = new ArrayList<>(instances);
-          announced.removeAll(lost.getOrDefault(name, Set.of()));
-          add(unused.computeIfAbsent(parts[0], any -> new TreeMap<>()), parts[1], announced);
-        });
-    unused.values().removeIf(Map::isEmpty);
-    List<RetainedInstance> kept = new ArrayList<>(retained);
-    kept.removeIf(
-        one -> excluded.getOrDefault(one.serviceName(), Set.of()).contains(one.instance()));
-    return new View(used, unused, kept);
+    for (String name : services) {
+      String[] parts = name.split("/", 2);
+      List<Instance> all = instances(parts[0], parts[1]);
+      List<Instance> kept = new ArrayList<>();
+      for (Instance one : all) {
+        Verdict verdict = verdicts.apply(one);
+        if (isKept.test(verdict)) {
+          kept.add(one);
+        } else if (verdict.isAnnounced()) {
+          add(unused.computeIfAbsent(parts[0], any -> new TreeMap<>()), parts[1], List.of(one));
+        }
+      }
+      Objects.requireNonNull(used.get(parts[0]))
+          .put(parts[1], kept.size() < all.size() ? kept : all);
+    }
+    return new View(
+        used,
+        unused,
+        retained.stream().filter(one -> isKept.test(verdicts.apply(one.instance()))).toList());
+  }
+
+  /** Returns a copy that also has the given instances in rotation. */
+  View retaining(List<RetainedInstance> added) {
+    if (added.isEmpty()) {
+      return this;
+    }
+    SortedMap<String, SortedMap<String, List<Instance>>> all = mutableCopy(products);
+    for (RetainedInstance one : added) {
+      add(
+          all.computeIfAbsent(one.product(), name -> new TreeMap<>()),
+          one.service(),
+          List.of(one.instance()));
+    }
+    return new View(all, down, added);
   }
 
   /** Calls an action with each {@code PRODUCT/SERVICE} and its instances in rotation. */

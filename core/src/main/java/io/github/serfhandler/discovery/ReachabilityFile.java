@@ -15,14 +15,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
  * Passes the daemon's {@link Reachability} to commands and to the next daemon. The file exists only
- * while an instance is unreachable or failing, and expires a minute or two after the daemon has
- * stopped. Not thread-safe.
+ * while an instance is unreachable, failing or ejected, and expires a minute or two after the
+ * daemon has stopped. Not thread-safe.
  */
 public final class ReachabilityFile {
   private static final Duration MAX_AGE = Duration.ofMinutes(2);
@@ -46,12 +48,19 @@ public final class ReachabilityFile {
 
   private Reachability parse(JsonValue json) {
     Instant time = Instant.parse(json.required("time").asText());
+    Map<String, Set<InetSocketAddress>> ejected = new HashMap<>();
+    json.member("ejected")
+        .orElse(JsonObject.EMPTY)
+        .asObject()
+        .members()
+        .forEach((service, list) -> ejected.put(service, endpoints(list)));
     return Duration.between(time, clock.instant()).abs().compareTo(MAX_AGE) > 0
         ? Reachability.NONE
         : new Reachability(
             endpoints(json.required("reachable")),
             endpoints(json.required("unreachable")),
-            json.member("failing").map(ReachabilityFile::endpoints).orElse(Set.of()));
+            json.member("failing").map(ReachabilityFile::endpoints).orElse(Set.of()),
+            ejected);
   }
 
   private static Set<InetSocketAddress> endpoints(JsonValue list) {
@@ -69,20 +78,29 @@ public final class ReachabilityFile {
   /** Saves the results if they have changed or would soon expire. */
   public void write(Reachability results) {
     Instant minute = clock.instant().truncatedTo(ChronoUnit.MINUTES);
-    List<?> next = List.of(results.reachable(), results.unreachable(), results.failing(), minute);
+    List<?> next =
+        List.of(
+            results.reachable(),
+            results.unreachable(),
+            results.failing(),
+            results.ejected(),
+            minute);
     if (next.equals(written)) {
       return;
     }
     written = next;
-    if (results.unreachable().isEmpty() && results.failing().isEmpty()) {
+    if (results.isUneventful()) {
       file.remove();
     } else {
+      JsonObject.Builder ejected = JsonObject.builder();
+      results.ejected().forEach((service, all) -> ejected.put(service, json(all)));
       file.writeStatus(
           JsonObject.builder()
               .put("time", minute.toString())
               .put("reachable", json(results.reachable()))
               .put("unreachable", json(results.unreachable()))
-              .put("failing", json(results.failing())));
+              .put("failing", json(results.failing()))
+              .put("ejected", ejected.build()));
     }
   }
 

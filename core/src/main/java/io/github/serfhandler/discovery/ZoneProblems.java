@@ -1,5 +1,6 @@
 package io.github.serfhandler.discovery;
 
+import io.github.serfhandler.catalog.Rotation;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
@@ -8,7 +9,6 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
 
 /**
  * Reports failovers to other zones, and a {@link ZonePreference} that has no effect. Thread-safe.
@@ -16,17 +16,13 @@ import java.util.SortedMap;
  * <p>With the preference {@code *}, a service that runs only in other zones is not a failover.
  */
 public final class ZoneProblems implements SnapshotListener {
-  private final ZonePreference preference;
+
   private volatile List<Problem> failovers = List.of();
   private volatile List<Problem> unused = List.of();
 
-  public ZoneProblems(ZonePreference preference) {
-    this.preference = preference;
-  }
-
   @Override
   public void read(Snapshot snapshot) {
-    if (!preference.services().isEmpty()) {
+    if (!snapshot.rotation().zones().services().isEmpty()) {
       failovers = findFailovers(snapshot);
       unused = findUnused(snapshot);
     }
@@ -43,10 +39,9 @@ public final class ZoneProblems implements SnapshotListener {
   }
 
   /** Returns the services that have failed over, for both {@code status} and the history. */
-  public static List<String> failedOver(ZonePreference preference, Snapshot snapshot) {
-    SortedMap<String, ZonePreference.Choice> choices = preference.choices(snapshot);
-    choices.values().removeIf(choice -> !choice.isFailover());
-    if (choices.isEmpty()) {
+  public static List<String> failedOver(Snapshot snapshot) {
+    Rotation rotation = snapshot.rotation();
+    if (rotation.services().values().stream().noneMatch(Rotation.Service::isFailover)) {
       return List.of();
     }
     List<String> names = new ArrayList<>();
@@ -54,17 +49,17 @@ public final class ZoneProblems implements SnapshotListener {
         .withFailed()
         .forEachService(
             (name, all) -> {
-              if (choices.containsKey(name)
-                  && (preference.services().contains(name)
-                      || all.stream().anyMatch(one -> ZonePreference.isInOwnZone(one, snapshot)))) {
+              if (rotation.service(name).isFailover()
+                  && (rotation.zones().services().contains(name)
+                      || all.stream().anyMatch(snapshot::isInOwnZone))) {
                 names.add(name);
               }
             });
     return names;
   }
 
-  private List<Problem> findFailovers(Snapshot snapshot) {
-    List<String> names = failedOver(preference, snapshot);
+  private static List<Problem> findFailovers(Snapshot snapshot) {
+    List<String> names = failedOver(snapshot);
     return names.isEmpty()
         ? List.of()
         : List.of(
@@ -72,29 +67,25 @@ public final class ZoneProblems implements SnapshotListener {
                     Problem.Severity.NOTE,
                     ProblemCode.ZONE_FAILOVER,
                     "other zones serve requests for " + Names.of(names))
-                .because(failoverReason(preference, snapshot, names)));
+                .because(failoverReason(snapshot, names)));
   }
 
   /** Returns why a node uses other zones for services such as {@code shop/web}. */
-  public static String failoverReason(
-      ZonePreference preference, Snapshot snapshot, List<String> services) {
+  public static String failoverReason(Snapshot snapshot, List<String> services) {
+    int minimum = snapshot.rotation().zones().minimum();
     List<String> failing =
-        snapshot.failing().isEmpty()
-            ? List.of()
-            : services.stream()
-                .map(name -> name.split("/", 2))
-                .flatMap(name -> snapshot.allZones().instances(name[0], name[1]).stream())
-                .filter(one -> snapshot.failing().contains(one.endpoint()))
-                .filter(one -> ZonePreference.isInOwnZone(one, snapshot))
-                .map(one -> SafeText.escape(one.node()))
-                .distinct()
-                .toList();
+        services.stream()
+            .map(name -> name.split("/", 2))
+            .flatMap(name -> snapshot.allZones().instances(name[0], name[1]).stream())
+            .filter(one -> snapshot.rotation().failing().contains(one.endpoint()))
+            .filter(snapshot::isInOwnZone)
+            .map(one -> SafeText.escape(one.node()))
+            .distinct()
+            .toList();
     return "zone %s has %s%s"
         .formatted(
             SafeText.escape(snapshot.zoneOf(snapshot.self())),
-            preference.minimum() == 1
-                ? "no healthy instance"
-                : "fewer than " + preference.minimum() + " healthy instances",
+            minimum == 1 ? "no healthy instance" : "fewer than " + minimum + " healthy instances",
             failing.isEmpty()
                 ? ""
                 : " apart from "
@@ -102,7 +93,7 @@ public final class ZoneProblems implements SnapshotListener {
                     + ", to which connections or requests have recently failed");
   }
 
-  private List<Problem> findUnused(Snapshot snapshot) {
+  private static List<Problem> findUnused(Snapshot snapshot) {
     if (snapshot.zoneOf(snapshot.self()).isEmpty()) {
       return List.of(
           Problem.warning(ProblemCode.ZONE_PREFERENCE_UNUSED, "prefer_zone has no effect")
@@ -111,7 +102,7 @@ public final class ZoneProblems implements SnapshotListener {
                   "set its Serf tag zone; after init or join, run there: serf-handler join --zone NAME"));
     }
     List<String> unknown =
-        preference.services().stream()
+        snapshot.rotation().zones().services().stream()
             .filter(name -> !name.equals(ZonePreference.ALL) && !isKnown(name, snapshot))
             .sorted()
             .toList();

@@ -40,6 +40,8 @@ public final class RequestMonitor {
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
   private final UpdateWatches watches = new UpdateWatches();
   private final System.Logger log;
+  private volatile Runnable onEjections = () -> {};
+  private volatile Map<String, Set<InetSocketAddress>> ejected = Map.of();
 
   public RequestMonitor(System.Logger log) {
     this.log = log;
@@ -61,6 +63,7 @@ public final class RequestMonitor {
       }
     }
     updaters = next;
+    updateEjections();
     updaters.forEach(
         (file, updater) -> {
           WorkerThread worker = WorkerThread.shared();
@@ -79,6 +82,8 @@ public final class RequestMonitor {
       return result.again().toNanos();
     } catch (LiveUpdateException e) {
       return RETRY.toNanos(); // The file's group gets the same error and reports it.
+    } finally {
+      updateEjections();
     }
   }
 
@@ -106,6 +111,30 @@ public final class RequestMonitor {
   /** Returns the outliers and the services whose requests mostly fail. */
   public List<Problem> problems() {
     return services().flatMap(service -> service.problems().stream()).toList();
+  }
+
+  private synchronized void updateEjections() {
+    Map<String, Set<InetSocketAddress>> next =
+        services()
+            .flatMap(service -> service.ejected().stream())
+            .collect(
+                Collectors.groupingBy(
+                    one -> one.source().path(),
+                    Collectors.mapping(Instance::endpoint, Collectors.toSet())));
+    if (!next.equals(ejected)) {
+      ejected = next;
+      onEjections.run();
+    }
+  }
+
+  /** Returns the ejected endpoints by {@code PRODUCT/SERVICE}. Does not block. */
+  public Map<String, Set<InetSocketAddress>> ejected() {
+    return ejected;
+  }
+
+  /** Sets the listener for changes of {@link #ejected}, which must not block. */
+  public void onEjections(Runnable listener) {
+    onEjections = listener;
   }
 
   /** Returns the endpoints that a zone preference must not rely on. */

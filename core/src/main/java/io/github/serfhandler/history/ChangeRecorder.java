@@ -1,8 +1,8 @@
 package io.github.serfhandler.history;
 
+import io.github.serfhandler.catalog.Rotation;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
@@ -89,7 +89,7 @@ public final class ChangeRecorder {
 
   /** Records the changes of nodes and instances, and zone failovers. */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
-  public void snapshot(Snapshot next, ZonePreference zones) {
+  public void snapshot(Snapshot next) {
     Snapshot before = last;
     long now = history.now();
     Snapshot previous = offered;
@@ -99,7 +99,7 @@ public final class ChangeRecorder {
     }
     if (waiting.get() >= MAX_SNAPSHOTS) {
       skippedAt = skippedAt == 0 ? now : skippedAt;
-    } else if (history.find(to -> compare(before, next, zones, now, to))) {
+    } else if (history.find(to -> compare(before, next, now, to))) {
       if (skippedAt != 0) {
         Change gap =
             Change.of(now, Kind.AGENT, "dropped", "")
@@ -114,8 +114,7 @@ public final class ChangeRecorder {
     }
   }
 
-  private void compare(
-      Snapshot before, Snapshot next, ZonePreference zones, long now, Consumer<Change> to) {
+  private void compare(Snapshot before, Snapshot next, long now, Consumer<Change> to) {
     waiting.decrementAndGet();
     List<Change> changes = new ArrayList<>();
     new ClusterChanges(before, next, now, changes::add).describe();
@@ -129,27 +128,24 @@ public final class ChangeRecorder {
           Change.of(
               now, Kind.AGENT, "", (changes.size() - max) + " more nodes and instances are down"));
     }
-    compareZones(next, zones, now, to);
+    compareZones(next, now, to);
   }
 
-  private void compareZones(Snapshot next, ZonePreference zones, long now, Consumer<Change> to) {
-    for (String service : ZoneProblems.failedOver(zones, next)) {
+  private void compareZones(Snapshot next, long now, Consumer<Change> to) {
+    for (String service : ZoneProblems.failedOver(next)) {
       if (failovers.add(service)) {
-        String reason = ZoneProblems.failoverReason(zones, next, List.of(service));
+        String reason = ZoneProblems.failoverReason(next, List.of(service));
         to.accept(
             Change.of(now, Kind.ZONE, service, service + " failed over to other zones: " + reason));
       }
     }
-    if (!failovers.isEmpty()) {
-      Map<String, ZonePreference.Choice> choices = zones.choices(next);
-      failovers.retainAll(choices.keySet());
-      choices.forEach(
-          (service, choice) -> {
-            if (!choice.isFailover() && failovers.remove(service)) {
-              to.accept(
-                  Change.of(now, Kind.ZONE, service, service + " no longer uses other zones"));
-            }
-          });
+    for (String name : List.copyOf(failovers)) {
+      Rotation.Service service = next.rotation().service(name);
+      if (!service.isFailover()
+          && failovers.remove(name)
+          && service.scope() != Rotation.Scope.NO_PREFERENCE) {
+        to.accept(Change.of(now, Kind.ZONE, name, name + " no longer uses other zones"));
+      }
     }
   }
 

@@ -4,16 +4,15 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.cluster.status.NamedInstance;
-import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -234,25 +233,19 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
       Snapshot snapshot, Node node, ServiceRegistration service, NamedInstance id) {
     String name = service.product() + "/" + service.service();
     Instance instance = node.instance(service);
-    boolean isAlive =
-        node.status() == MemberStatus.ALIVE && !snapshot.lost().containsKey(node.name());
-    boolean isIn =
-        snapshot.subscription().sees(service.product(), service.service())
-            ? Collections.binarySearch(
-                    snapshot.allZones().instances(service.product(), service.service()), instance)
-                >= 0
-            : isAlive && (!service.down() || RotationCount.failsOpen(service, snapshot.catalog()));
+    Verdict verdict = snapshot.verdict(instance);
+    boolean isIn = verdict.isPassing();
     Reason reason =
         id.isDown()
             ? id.reason()
             : DownReasons.NONE
                 .of(service.product(), service.service(), instance)
                 .orElse(Reason.NONE);
-    if (snapshot.unreachable().contains(instance)) {
+    if (verdict.rule() == Verdict.Rule.UNREACHABLE) {
       return new State(name, id.name(), isIn, "unreachable", "this node cannot connect to it");
-    } else if (!isAlive && isIn) {
+    } else if (verdict.status() == Verdict.Status.HELD) {
       return new State(name, id.name(), true, "guard", "the mass-loss guard retains it");
-    } else if (!isAlive) {
+    } else if (verdict.rule() == Verdict.Rule.NODE_GONE) {
       String what =
           switch (node.status()) {
             case FAILED -> "failed";

@@ -2,11 +2,9 @@ package io.github.serfhandler.render;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -64,22 +62,14 @@ public final class PrometheusRenderer implements Renderer {
 
   @Override
   public void render(Snapshot snapshot, Utf8Buffer out) {
-    View view = snapshot.withFailed();
-    Set<String> failedNodes = new HashSet<>();
-    for (RetainedInstance held : view.retained()) {
-      failedNodes.add(held.instance().node());
-    }
-    for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() == MemberStatus.FAILED) {
-        failedNodes.add(node.name());
-      }
-    }
-    List<Scope.Service> services = scope.services(view);
+    List<Scope.Service> services = scope.services(snapshot.withFailed());
     Set<InetSocketAddress> used = new HashSet<>();
-    for (Scope.Service service : failedNodes.isEmpty() ? List.<Scope.Service>of() : services) {
+    boolean hasLosses =
+        snapshot.catalog().failed() > 0 || !snapshot.allZones().retained().isEmpty();
+    for (Scope.Service service : hasLosses ? services : List.<Scope.Service>of()) {
       for (Instance instance : service.instances()) {
-        if (!failedNodes.contains(instance.node())) {
-          used.add(endpoint(instance));
+        if (snapshot.verdict(instance).isAnnounced()) {
+          used.add(instance.endpoint());
         }
       }
     }
@@ -87,21 +77,18 @@ public final class PrometheusRenderer implements Renderer {
     List<Label> labels = new ArrayList<>();
     char before = '[';
     for (Scope.Service service : services) {
-      Set<Instance> down =
-          new HashSet<>(snapshot.allZones().down(service.product(), service.service()));
-      boolean allDown = snapshot.catalog().isAllDown(service.product(), service.service());
       String fixed = // Legal names need no escapes.
           "\"],\n        \"labels\": {\n            \"product\": \"%s\"%s\"service\": \"%s\"%s\"node\": "
               .formatted(service.product(), NEXT_LABEL, service.service(), NEXT_LABEL);
       for (Instance instance : service.instances()) {
-        boolean isFailed = failedNodes.contains(instance.node());
-        if (instance.port() == 0 || (isFailed && used.contains(endpoint(instance)))) {
+        Verdict verdict = snapshot.verdict(instance);
+        boolean isFailed = !verdict.isAnnounced();
+        if (instance.port() == 0 || (isFailed && used.contains(instance.endpoint()))) {
           continue; // The instance has no port to scrape, or a live instance has replaced it.
         }
         out.ascii(before).ascii("\n    {\n        \"targets\": [\"");
         out.endpoint(instance.addr(), instance.port()).ascii(fixed).quoted(instance.node());
-        boolean isDown = allDown || down.contains(instance);
-        out.ascii(isFailed ? FAILED : isDown ? DOWN : ALIVE);
+        out.ascii(isFailed ? FAILED : verdict.status() == Verdict.Status.DOWN ? DOWN : ALIVE);
         Map<String, String> tags = snapshot.node(instance.node()).map(Node::tags).orElse(Map.of());
         labels.clear();
         for (Map.Entry<String, String> tag : tags.entrySet()) {
@@ -132,10 +119,6 @@ public final class PrometheusRenderer implements Renderer {
       }
     }
     out.ascii(before == '[' ? "[]\n" : "\n]\n");
-  }
-
-  private static InetSocketAddress endpoint(Instance instance) {
-    return new InetSocketAddress(instance.addr(), instance.port());
   }
 
   /**

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
@@ -110,13 +111,9 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
       if ((services.isEmpty() || wanted.remove(service.toString()))
           && snapshot.subscription().sees(service.product(), service.service())) {
         seen = true;
-        boolean used =
-            snapshot
-                .allZones()
-                .instances(service.product(), service.service())
-                .contains(found.instance(service));
-        if (used != inUse) {
-          return NOT_YET.write(used ? used(service, snapshot) : service + unused(service, found));
+        Verdict verdict = snapshot.verdict(found.instance(service));
+        if (verdict.isPassing() != inUse) {
+          return NOT_YET.write(inUse ? service + unused(service, found) : used(service, verdict));
         }
       }
     }
@@ -146,15 +143,8 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     return ServiceTags.withoutPort(service.substring(service.indexOf('/') + 1));
   }
 
-  private String used(ServiceRegistration service, Snapshot snapshot) {
-    boolean isRetained =
-        snapshot.allZones().retained().stream()
-            .anyMatch(
-                one ->
-                    one.instance().node().equals(node)
-                        && one.service().equals(service.service())
-                        && one.product().equals(service.product()));
-    return isRetained
+  private static String used(ServiceRegistration service, Verdict verdict) {
+    return verdict.status() == Verdict.Status.HELD
         ? service
             + " stays in rotation: its node has disappeared, and the mass-loss guard retains it"
         : service.down()

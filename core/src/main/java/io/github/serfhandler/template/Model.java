@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.Addresses;
@@ -13,7 +14,6 @@ import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +52,6 @@ final class Model {
       List.of("name", "addr", "status", "roles", "products", "tags", "distance");
 
   private final Snapshot snapshot;
-  private final Map<String, Set<Instance>> retained;
   private final IdentityHashMap<String, String> originals = new IdentityHashMap<>();
   private final Map<String, Map<String, String>> tags = new HashMap<>();
 
@@ -61,7 +60,6 @@ final class Model {
 
   Model(Snapshot snapshot) {
     this.snapshot = snapshot;
-    this.retained = snapshot.view().retainedByService();
   }
 
   /**
@@ -120,9 +118,7 @@ final class Model {
    * @param withDown whether to include instances that are out of rotation
    */
   List<ModelFields> instances(String product, String service, boolean withDown) {
-    Set<Instance> held = retained.getOrDefault(product + "/" + service, Set.of());
     List<ModelFields> all = new ArrayList<>();
-    Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
     View view = withDown ? withDown() : snapshot.view();
     for (Instance instance : view.instances(product, service)) {
       ServiceRegistration registration = instance.source();
@@ -147,8 +143,9 @@ final class Model {
                     case "labels" -> labels.tags().stream().map(this::safe).toList();
                     case "meta" -> safe(labels.meta());
                     case "distance" -> distance(instance.node());
-                    case "held" -> held.contains(instance);
-                    case "down" -> registration.down() || down.contains(instance);
+                    case "held" -> snapshot.verdict(instance).status() == Verdict.Status.HELD;
+                    case "down" ->
+                        registration.down() || !snapshot.verdict(instance).isInRotation();
                     default -> registration.metadata().isWarning();
                   }));
     }

@@ -49,17 +49,17 @@ class ZonePreferenceTest {
     ZonePreference preference = new ZonePreference(Set.of("shop/web"), minimum);
     Snapshot before = Sites.of(instances);
 
-    Snapshot after = preference.applyTo(before);
+    Snapshot after = Sites.prefer(preference, before);
 
     assertThat(Sites.used(after)).isEqualTo(used);
-    assertThat(preference.choices(after).get("shop/web").isFailover()).isEqualTo(isFailover);
+    assertThat(after.rotation().service("shop/web").isFailover()).isEqualTo(isFailover);
     assertThat(after.withFailed()).isEqualTo(before.withFailed());
     assertThat(after.view().retained()).allMatch(one -> used.contains(one.instance().node()));
   }
 
   @Test
   void neverBypassesAnActiveInstance() {
-    assertThat(Sites.used(ALL.applyTo(Sites.of("a1 b1:active")))).contains("b1");
+    assertThat(Sites.used(Sites.prefer(ALL, Sites.of("a1 b1:active")))).contains("b1");
   }
 
   @Test
@@ -67,17 +67,18 @@ class ZonePreferenceTest {
     Snapshot all = Sites.of("a1 b1 x1");
     Snapshot withoutZone = new Snapshot("x1", all.catalog(), all.view(), Map.of());
 
-    assertThat(ZonePreference.NONE.applyTo(all)).isEqualTo(all);
-    assertThat(new ZonePreference(Set.of("shop/db"), 1).applyTo(all)).isEqualTo(all);
-    assertThat(ALL.applyTo(withoutZone)).isEqualTo(withoutZone);
+    assertThat(Sites.prefer(ZonePreference.NONE, all).view()).isEqualTo(all.view());
+    assertThat(Sites.prefer(new ZonePreference(Set.of("shop/db"), 1), all).view())
+        .isEqualTo(all.view());
+    assertThat(Sites.prefer(ALL, withoutZone).view()).isEqualTo(withoutZone.view());
   }
 
   @Test
   void keepsTheServersOfLoadBalancersAndAllPrometheusTargets() {
     Snapshot all = Sites.of("a1 b1");
 
-    assertThat(ALL.applyTo(all).view().withDown()).isEqualTo(all.view());
-    assertThat(targets(ALL.applyTo(all))).isEqualTo(targets(all));
+    assertThat(Sites.prefer(ALL, all).view().withDown()).isEqualTo(all.view());
+    assertThat(targets(Sites.prefer(ALL, all))).isEqualTo(targets(all));
   }
 
   private static byte[] targets(Snapshot snapshot) {
@@ -88,7 +89,7 @@ class ZonePreferenceTest {
 
   @Test
   void anUndrainInAnotherZoneIsConfirmed() {
-    Snapshot snapshot = ALL.applyTo(Sites.of("a1 b1"));
+    Snapshot snapshot = Sites.prefer(ALL, Sites.of("a1 b1"));
 
     assertThat(new DrainAckQuery("b1", List.of(), true).answer(snapshot, () -> Reason.NONE))
         .isEqualTo("ok");

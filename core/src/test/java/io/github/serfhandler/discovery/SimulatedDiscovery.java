@@ -29,7 +29,7 @@ public final class SimulatedDiscovery {
     this.self = self;
     Discovery.Selector selector =
         (guarded, losses, isMassLoss) ->
-            zones.applyTo(Reachability.NONE.withFailing(failing).applyTo(guarded));
+            guarded.select(Reachability.NONE.withFailing(failing), zones);
     Discovery discovery =
         new Discovery(
             folder,

@@ -25,10 +25,11 @@ class ZoneProblemsTest {
   })
   void reports(String service, String instances, String self, String expected) {
     ZonePreference preference = new ZonePreference(Set.of(service), 1);
-    ZoneProblems problems = new ZoneProblems(preference);
+    ZoneProblems problems = new ZoneProblems();
     Snapshot all = Sites.of(instances);
 
-    problems.read(preference.applyTo(new Snapshot(self, all.catalog(), all.view(), Map.of())));
+    problems.read(
+        Sites.prefer(preference, new Snapshot(self, all.catalog(), all.view(), Map.of())));
 
     assertThat(
             Stream.concat(problems.failovers().stream(), problems.unused().stream())

@@ -219,7 +219,7 @@ class HistoryTest {
     ZonePreference zones = new ZonePreference(Set.of("*"), 1);
     history.open(folder);
     for (String step : steps.split("; ", -1)) {
-      recorder.snapshot(zones.applyTo(Sites.of(step)), zones);
+      recorder.snapshot(Sites.prefer(zones, Sites.of(step)));
     }
     assertThat(
             String.join(

@@ -14,6 +14,7 @@ import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -72,9 +73,13 @@ public final class Sites {
             failing.add(endpoint(node));
           }
         });
-    return Reachability.NONE
-        .withFailing(failing)
-        .applyTo(new Snapshot("lb", catalog, new View(products, view.down(), retained), Map.of()));
+    return new Snapshot("lb", catalog, new View(products, view.down(), retained), Map.of())
+        .select(Reachability.NONE.withFailing(failing), ZonePreference.NONE);
+  }
+
+  /** Applies a zone preference to a result of {@link #of}. */
+  public static Snapshot prefer(ZonePreference zones, Snapshot all) {
+    return all.select(Reachability.NONE.withFailing(all.rotation().failing()), zones);
   }
 
   private static Member web(String name, String state) {

@@ -1,9 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Registry.Stage;
-import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
@@ -26,7 +24,7 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
   private final ChangeRecorder recorder;
   private final LocalStatus work;
   private final Optional<Replica> replica;
-  private final ZonePreference zones;
+
   private PassResult last = PassResult.NONE;
 
   HistoryModule(NetworkModule network, Optional<Replica> replica) {
@@ -35,7 +33,6 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
     this.recorder = context.state().recorder();
     this.work = network.status();
     this.replica = replica;
-    this.zones = Factories.zones(context.settings());
   }
 
   @Override
@@ -60,7 +57,7 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
 
   @Override
   public void read(Snapshot snapshot) {
-    recorder.snapshot(snapshot, zones);
+    recorder.snapshot(snapshot);
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.github.serfhandler.render.ServiceName;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -59,16 +60,19 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
   @Override
   public void register(Registry registry) {
 
-    ZoneProblems problems = new ZoneProblems(zones);
+    ZoneProblems problems = new ZoneProblems();
     registry.listen(Stage.COMPLETENESS, problems);
     registry.report(Duration.ZERO, problems::failovers);
     registry.report(context.timing().restartGrace(), problems::unused);
     registry.housekeeping.add(this::update);
+    // Ejections end with the daemon.
+    registry.lifecycle.add(Lifecycle.Part.FILES, () -> file.write(results.withEjected(Map.of())));
   }
 
   /** Starts to request discovery passes. */
   void start() {
     monitor.attach(results, zones, refresh);
+    context.state().requests().onEjections(refresh);
   }
 
   private void update() {
@@ -86,8 +90,9 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
     results =
         monitor
             .checkForGuard(guarded, losses, isMassLoss || hasLateProbes, this::mayCheck)
-            .withFailing(monitor.failing());
-    return zones.applyTo(results.applyTo(guarded));
+            .withFailing(monitor.failing())
+            .withEjected(context.state().requests().ejected());
+    return guarded.select(results, zones);
   }
 
   private boolean mayCheck(String service) {

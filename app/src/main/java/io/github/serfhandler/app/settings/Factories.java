@@ -297,7 +297,7 @@ public final class Factories {
             metadata::apply,
             null,
             distances,
-            (guarded, losses, isMassLoss) -> zones.applyTo(reachability.applyTo(guarded)));
+            (guarded, losses, isMassLoss) -> guarded.select(reachability, zones));
     return discovery(settings, files, store, sources, warnings);
   }
 

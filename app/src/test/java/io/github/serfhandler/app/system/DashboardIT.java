@@ -522,9 +522,13 @@ class DashboardIT {
             down("unknown", 8, "shop/b:1"),
             row("left", 9, "left", "shop/b:1"),
             row("retained", 10, "failed", "shop/kept:1"),
-            row("rebooting", 11, "failed", "shop/db:1")),
+            row("rebooting", 11, "failed", "shop/db:1"),
+            row("ejected", 12, "alive", "shop/c:1"),
+            row("remote", 13, "alive", "shop/c:1"),
+            row("cut", 14, "alive", "shop/c:1")),
         """
-        "kept": [["retained", "shop/kept:1"]],
+        "verdicts": [["retained", "shop/kept:1", "retained", true], ["ejected", "shop/c:1", "ejected", true],
+          ["remote", "shop/c:1", "not_preferred", false], ["cut", "shop/c:1", "unreachable", false]],
         "reasons": {"unhealthy": {"shop/a:1": "status 503"}},
         "reasonCodes": {"drained": {"shop/b:1": "DRAINED"}, "starting": {"shop/b:1": "AWAITING_CHECK"}}
         """,
@@ -552,6 +556,9 @@ class DashboardIT {
             "failed red octagon",
             "missing amber triangle",
             "retained amber triangle",
+            "ejected amber triangle",
+            "cut amber triangle",
+            "remote grey circle",
             "drained grey circle",
             "starting grey circle",
             "unknown grey circle",
@@ -560,7 +567,8 @@ class DashboardIT {
     assertThat(icons(".service"))
         .isEqualTo(
             "shop/kept red octagon, shop/out red octagon, shop/a amber triangle,"
-                + " shop/b green circle, shop/db green circle");
+                + " shop/c amber triangle, shop/b green circle, shop/db green circle");
+    browser.awaitText("ejected by HAProxy on this node", "1 of 3 in rotation");
     assertThat(icons(".tile"))
         .contains(
             "healthy green circle",

@@ -128,7 +128,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     worker.signal();
   }
 
-  /** Returns the endpoints for {@link Snapshot#failing}. Does not block. */
+  /** Returns the endpoints for {@link Reachability#failing}. Does not block. */
   public Set<InetSocketAddress> failing() {
     return failing;
   }

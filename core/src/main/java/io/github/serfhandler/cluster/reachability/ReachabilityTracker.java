@@ -196,7 +196,7 @@ final class ReachabilityTracker {
   void updatePreferred(Snapshot snapshot, ZonePreference zones, long now) {
     zoneMinimum =
         zones.services().isEmpty() || snapshot.zoneOf(self).isEmpty() ? 0 : zones.minimum();
-    Predicate<Instance> isLocal = one -> ZonePreference.isInOwnZone(one, snapshot);
+    Predicate<Instance> isLocal = snapshot::isInOwnZone;
     targets.forEach(
         (service, found) -> {
           boolean canFailOver =

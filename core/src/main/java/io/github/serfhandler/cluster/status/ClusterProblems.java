@@ -306,7 +306,7 @@ public final class ClusterProblems {
     // Services without any instance, grouped by the failed nodes that ran them.
     Map<Set<String>, List<String>> lost = new LinkedHashMap<>();
     List<String> reduced = new ArrayList<>();
-    Map<String, RotationCount> inUse = RotationCount.of(snapshot.catalog());
+    Map<String, RotationCount> inUse = RotationCount.of(snapshot);
     List<Problem> drained = new ArrayList<>();
     List<Problem> out = new ArrayList<>();
     List<Problem> broken = new ArrayList<>();
@@ -433,7 +433,7 @@ public final class ClusterProblems {
           service.failed.add(node.name());
         } else if (one.down()) {
           service.add(one, node, evidence.reasons);
-          service.failsOpen = snapshot.catalog().isAllDown(one.product(), one.service());
+          service.failsOpen |= snapshot.verdict(node.instance(one)).isPassing();
         } else {
           service.inService++;
           if (ServiceMetadata.isActiveStandby(one.metadata().labels().meta())) {

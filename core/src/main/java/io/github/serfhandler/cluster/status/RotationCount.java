@@ -3,7 +3,10 @@ package io.github.serfhandler.cluster.status;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.MemberStatus;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,13 +21,14 @@ import java.util.function.Predicate;
  * @param all the instances on nodes that are {@link #counted}
  */
 public record RotationCount(int used, int all) {
-  /** Returns the counts for all services, by {@code PRODUCT/SERVICE}. */
-  public static SortedMap<String, RotationCount> of(Catalog catalog) {
+  /** Returns the counts in all zones, without retained instances, by {@code PRODUCT/SERVICE}. */
+  public static SortedMap<String, RotationCount> of(Snapshot snapshot) {
+    Catalog catalog = snapshot.catalog();
     SortedMap<String, RotationCount> services = new TreeMap<>();
     for (Node node : catalog.nodes().stream().filter(counted(catalog)).toList()) {
       for (ServiceRegistration one : node.services()) {
-        boolean isUsed =
-            node.status() == MemberStatus.ALIVE && (!one.down() || failsOpen(one, catalog));
+        Verdict verdict = snapshot.verdict(node.instance(one));
+        boolean isUsed = verdict.isAnnounced() && verdict.isPassing();
         services.merge(
             one.product() + "/" + one.service(),
             new RotationCount(isUsed ? 1 : 0, 1),
@@ -32,6 +36,11 @@ public record RotationCount(int used, int all) {
       }
     }
     return services;
+  }
+
+  /** Returns the count for this node from the verdicts of one service. */
+  public static RotationCount of(List<Verdict> all) {
+    return new RotationCount((int) all.stream().filter(Verdict::isInRotation).count(), all.size());
   }
 
   /**
@@ -43,13 +52,6 @@ public record RotationCount(int used, int all) {
     return node ->
         node.status() == MemberStatus.ALIVE
             || (node.status() == MemberStatus.FAILED && !renamed.contains(node.name()));
-  }
-
-  /** Returns whether an instance that is down stays in rotation because its service fails open. */
-  public static boolean failsOpen(ServiceRegistration service, Catalog catalog) {
-    return !service.starting()
-        && !service.isInMaintenance()
-        && catalog.isAllDown(service.product(), service.service());
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
@@ -278,10 +279,6 @@ final class CatalogData {
 
   private List<ServiceEntry> build(
       String product, String service, String name, List<Instance> instances) {
-    Set<Instance> passing = new HashSet<>(snapshot.allZones().instances(product, service));
-    Set<Instance> down = new HashSet<>(snapshot.allZones().down(product, service));
-    List<Instance> preferred = snapshot.view().instances(product, service);
-    Set<Instance> used = preferred.size() == passing.size() ? passing : new HashSet<>(preferred);
     List<ServiceEntry> entries = new ArrayList<>(instances.size());
     boolean isEven =
         instances.stream()
@@ -295,14 +292,15 @@ final class CatalogData {
       if (node == null) {
         node = new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of());
       }
-      boolean passes = passing.contains(instance);
-      boolean isBypassed = passes && !used.contains(instance);
+      Verdict verdict = snapshot.verdict(instance);
+      boolean passes = verdict.isPassing();
+      boolean isBypassed = passes && !verdict.isInRotation();
       String note = reasonOf(instance);
       if (passes) {
         note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
-      } else if (!down.contains(instance)) {
+      } else if (!verdict.isAnnounced()) {
         note = "failed";
-      } else if (snapshot.unreachable().contains(instance)) {
+      } else if (verdict.rule() == Verdict.Rule.UNREACHABLE) {
         note = "this node has lost contact with several nodes, and cannot connect to the instance";
       } else if (note.isEmpty()) {
         Optional<Reason> reason = reasons.of(product, service, instance);

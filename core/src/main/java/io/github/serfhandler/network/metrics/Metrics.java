@@ -1,9 +1,8 @@
 package io.github.serfhandler.network.metrics;
 
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfException;
@@ -15,7 +14,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -195,46 +194,37 @@ public final class Metrics implements SnapshotListener {
           "Maximum encoded size of the tags of a node.",
           Node.MAX_TAG_BYTES);
     }
-    instances(snapshot, out);
-  }
-
-  private static void instances(Snapshot snapshot, MetricSink out) {
-    Map<String, Integer> held = new HashMap<>();
-    for (RetainedInstance one : snapshot.allZones().retained()) {
-      held.merge(one.product() + "/" + one.service(), 1, Integer::sum);
-    }
-    View view = snapshot.allZones();
     snapshot
         .withFailed()
         .products()
         .forEach(
             (product, services) ->
                 services.forEach(
-                    (service, all) -> {
-                      int visible = view.instances(product, service).size();
-                      int leftOut = view.down(product, service).size();
-                      int kept = held.getOrDefault(product + "/" + service, 0);
-                      boolean allDown = snapshot.catalog().isAllDown(product, service);
-                      int up = allDown ? 0 : visible - kept;
-                      int down = leftOut + (allDown ? visible - kept : 0);
-                      instances(product, service, "alive", up, out);
-                      instances(product, service, "down", down, out);
-                      instances(product, service, "held", kept, out);
-                      instances(product, service, "failed", all.size() - visible - leftOut, out);
-                    }));
+                    (service, all) ->
+                        instances(
+                            product, service, all.stream().map(snapshot::verdict).toList(), out)));
   }
 
-  private static void instances(
-      String product, String service, String state, int count, MetricSink out) {
+  private static void instances(String product, String service, List<Verdict> all, MetricSink out) {
+    for (Verdict.Status status : Verdict.Status.values()) {
+      out.gauge(
+          "serf_handler_instances",
+          "Instances of the services that this node sees, by state.",
+          all.stream().filter(one -> one.status() == status).count(),
+          "product",
+          product,
+          "service",
+          service,
+          "state",
+          status.word());
+    }
     out.gauge(
-        "serf_handler_instances",
-        "Instances of the services that this node sees, by state.",
-        count,
+        "serf_handler_instances_in_rotation",
+        "Instances that the files, DNS and API of this node offer to clients.",
+        all.stream().filter(Verdict::isInRotation).count(),
         "product",
         product,
         "service",
-        service,
-        "state",
-        state);
+        service);
   }
 }

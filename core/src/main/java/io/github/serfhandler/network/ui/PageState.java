@@ -207,7 +207,7 @@ final class PageState implements AutoCloseable {
     shownResponses = null;
     Map<String, Row> rows = history.update(snapshot.catalog(), mayHaveForgotten, clock.millis());
     sections.put("nodes", Section.of(List.copyOf(rows.values()), Row::json));
-    sections.put("kept", ServiceSections.kept(snapshot));
+    sections.put("verdicts", ServiceSections.verdicts(snapshot));
     isUnsaved = true;
     update();
   }

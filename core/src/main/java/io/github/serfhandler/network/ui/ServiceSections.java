@@ -1,20 +1,17 @@
 package io.github.serfhandler.network.ui;
 
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
-import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
-import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.ui.Overview.Section;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Builds the dashboard sections that, together with the nodes, show how traffic flows from
@@ -46,26 +43,30 @@ final class ServiceSections {
   }
 
   /**
-   * Returns {@code [NODE, SERVICE]} for each instance that stays in rotation although it is down or
-   * gone: the last instances of a service, which fail open, and those that the mass-loss guard
-   * retains.
+   * Returns {@code [NODE, SERVICE, VERDICT, IN_ROTATION]} for each instance whose announced state
+   * does not explain its verdict.
    */
-  static Section kept(Snapshot snapshot) {
-    Catalog catalog = snapshot.catalog();
-    List<List<String>> kept = new ArrayList<>();
-    for (Node node : catalog.nodes()) {
-      for (ServiceRegistration one : node.services()) {
-        if (one.down()
-            && node.status() == MemberStatus.ALIVE
-            && RotationCount.failsOpen(one, catalog)) {
-          kept.add(List.of(node.name(), one.toString()));
-        }
-      }
-    }
-    for (RetainedInstance retained : snapshot.view().retained()) {
-      Instance instance = retained.instance();
-      kept.add(List.of(instance.node(), instance.source().toString()));
-    }
-    return Section.of(kept, JsonArray::ofTexts);
+  static Section verdicts(Snapshot snapshot) {
+    Stream<Instance> announced =
+        snapshot.nodes().stream().flatMap(node -> node.services().stream().map(node::instance));
+    return Section.of(
+        Stream.concat(
+                announced, snapshot.allZones().retained().stream().map(RetainedInstance::instance))
+            .flatMap(one -> row(one, snapshot.verdict(one)))
+            .distinct()
+            .toList(),
+        row -> row);
+  }
+
+  private static Stream<JsonValue> row(Instance one, Verdict verdict) {
+    return verdict.reason().isEmpty()
+        ? Stream.empty()
+        : Stream.of(
+            JsonArray.of(
+                List.of(
+                    JsonValue.of(one.node()),
+                    JsonValue.of(one.source().toString()),
+                    JsonValue.of(verdict.word()),
+                    JsonValue.of(verdict.isInRotation()))));
   }
 }

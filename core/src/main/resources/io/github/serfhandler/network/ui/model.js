@@ -64,13 +64,13 @@ export function grouped(items, keys) {
  * A node's `state` is that of Serf, or 'missing', or 'replaced' if it has failed and another name has its address now.
  * Its `loss` is the level that this state causes.
  */
-export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
+export function derive(rows, { problems, reasons, reasonCodes, verdicts, uses }) {
   // A failure becomes a problem only after a few seconds, and has no colour while the page says "All is well".
   const isWell = !isProblem(levelOf(problems))
   const listed = level => (isWell ? '' : level)
   const problemsOn = grouped(problems, problem => problem.nodes)
   const problemsAbout = grouped(problems.filter(isOfService), problem => problem.about)
-  const keptOn = grouped(kept, ([node]) => node)
+  const verdictsOn = grouped(verdicts, ([node]) => node)
   const usesOn = grouped(uses, use => use.node)
   const usesOf = grouped(uses, use => use.service)
   const place = row => `${row.address} ${row.port}`
@@ -80,12 +80,12 @@ export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
     const own = problemsOn.get(row.key) ?? []
     const isReplaced = row.state === 'failed' && alive.get(place(row))?.length === 1 && own.length === 0
     const node = { ...row, name: safe(row.key), state: isReplaced ? 'replaced' : row.state, problems: own, uses: usesOn.get(row.key) ?? [] }
-    const stay = (keptOn.get(row.key) ?? []).map(([, text]) => text)
+    const decided = new Map((verdictsOn.get(row.key) ?? []).map(([, text, ...verdict]) => [text, verdict]))
     node.zone = safe(row.tags.find(tag => tag.startsWith(ZONE_TAG))?.slice(ZONE_TAG.length) ?? '')
     node.isAway = ['failed', 'missing'].includes(node.state)
     node.isGone = node.state !== 'alive' && !node.isAway
     node.loss = node.isAway && !own.some(({ code }) => EXPECTED.includes(code)) ? listed(node.state === 'failed' ? 'critical' : 'warning') : ''
-    node.instances = [...new Set([...row.services, ...stay])].map(text => instance(node, text, stay.includes(text), reasons, reasonCodes))
+    node.instances = [...new Set([...row.services, ...decided.keys()])].map(text => instance(node, text, decided.get(text) ?? [], reasons, reasonCodes))
     return node
   })
   const counted = nodes.flatMap(node => node.instances).filter(one => one.isInUse || !one.node.isGone)
@@ -99,7 +99,7 @@ export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
 }
 
 /** Returns an instance as its node reports it: `word` is its state (empty if it is healthy), and `why` is the full reason. */
-function instance(node, text, isKept, reasons, codes) {
+function instance(node, text, [verdict, isInRotation], reasons, codes) {
   const isAlive = node.state === 'alive'
   const isDown = isAlive && node.down.includes(text)
   const lookUp = byNode => (isDown ? (byNode[node.key]?.[text.replace(OWN_ADDRESS, '')] ?? '') : '') // These names have no address.
@@ -107,12 +107,12 @@ function instance(node, text, isKept, reasons, codes) {
   const isDrained = code === 'DRAINED'
   const works = isAlive && !isDown && node.services.includes(text)
   const downState = PLANNED[code] ?? (node.standby?.includes(text) ? 'standby' : why ? 'unhealthy' : 'unknown')
-  const word = works ? '' : isDown ? downState : isKept ? 'retained' : `node ${node.state}`
+  const word = works ? '' : isDown ? downState : isInRotation ? 'retained' : `node ${node.state}`
   const isBroken = node.isAway || word === 'unhealthy'
   const ids = (node.names ?? []).filter(([service]) => service === text) // [service, container or ID, why it is down]
   const names = [...new Set(ids.map(([, name]) => safe(name)))]
   const downIds = isAlive ? ids.map(([, , finding]) => finding).filter(Boolean) : []
-  return { node, text, names, downIds, service: text.split(':', 1)[0], works, isInUse: works || isKept, isDrained, isBroken, word, why, level: '', unreached: [] }
+  return { node, text, names, downIds, service: text.split(':', 1)[0], works, verdict, isInUse: isInRotation ?? works, isDrained, isBroken, word, why, level: '', unreached: [] }
 }
 
 /** Returns a service, and adds to each of its instances a level and the consumers that cannot reach it. */
@@ -135,8 +135,9 @@ function service(name, instances, uses, problems, listed) {
   }
   for (const one of instances) {
     const failure = one.word === 'unhealthy' ? listed('critical') : one.word === 'retained' ? listed('warning') : one.node.loss
+    const avoided = ['ejected', 'unreachable'].includes(one.verdict) ? listed('warning') : ''
     const isForAll = one.unreached.length === users.length
-    one.level = worst([failure, ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
+    one.level = worst([failure, avoided, ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
   }
   const [product, short] = name.split('/')
   return {
@@ -153,7 +154,7 @@ function service(name, instances, uses, problems, listed) {
 function searchText(node) {
   const words = [node.name, node.address, node.state, node.level, ...node.products, ...node.services, ...node.tags]
   if (node.isAway || node.instances.some(one => !one.works && !one.isDrained && !node.isGone)) words.push('down')
-  words.push(...new Set(node.instances.map(one => one.word)), ...node.instances.flatMap(one => one.names))
+  words.push(...new Set(node.instances.flatMap(one => [one.word, one.verdict])), ...node.instances.flatMap(one => one.names))
   if (node.invalid) words.push('invalid tags')
   if (isProblem(node.level)) words.push('problem')
   return [...words, ...new Set(node.uses.map(use => use.program))].join(' ').toLowerCase()

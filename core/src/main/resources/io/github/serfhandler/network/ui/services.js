@@ -14,6 +14,13 @@ const MAX_NAMES = 8
 const MAX_INSTANCES = 5 // For each finding in a row.
 const MAX_ROWS = 100
 
+/** The verdicts by which this node avoids an instance. */
+const AVOIDED = {
+  unreachable: 'out of rotation, because this node cannot connect to it',
+  not_preferred: 'not used by this node (prefer_zone)',
+  ejected: 'ejected by HAProxy on this node, because its requests failed',
+}
+
 const inUse = service => `${number(service.inUse)} of ${number(service.instances.length)} in rotation`
 /** Returns how many instances a consumer reaches, and which ones are counted if some are out of rotation. */
 function reaches({ reached, instances, skipsSome }) {
@@ -23,15 +30,15 @@ function reaches({ reached, instances, skipsSome }) {
   return `reaches ${share} ${number(instances)} in rotation`
 }
 
-const markOf = instance => instance.level || (instance.works ? 'fine' : 'out')
+const markOf = instance => instance.level || (instance.works && !instance.verdict ? 'fine' : 'out')
 
 /** Returns an instance's state and the consumers that cannot reach it; empty if it is healthy and reachable. */
-function finding({ works, isInUse, isBroken, word, why, downIds, unreached }) {
+function finding({ works, verdict, isInUse, isBroken, word, why, downIds, unreached }) {
   const kept = !isInUse ? '' : word === 'retained' ? ' in rotation by the mass-loss guard' : ', but still in rotation (fail-open)'
   const own = works ? [] : [(isBroken && why ? `${word}: ${explanation(why)}` : word) + kept]
   const seen = [...grouped(unreached, one => one.why)].map(([reason, all]) =>
     `unreachable from ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)
-  return [...own, ...downIds.slice(0, MAX_NAMES).map(text => explanation(text)), ...seen].join('; ')
+  return [...own, ...(verdict in AVOIDED ? [AVOIDED[verdict]] : []), ...downIds.slice(0, MAX_NAMES).map(text => explanation(text)), ...seen].join('; ')
 }
 
 /** The containers or service IDs of an instance. */

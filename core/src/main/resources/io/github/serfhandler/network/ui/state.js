@@ -12,7 +12,7 @@ export const state = {
   nodes: new Map(), // by name, in natural order
   services: [], // { name, product, service, instances, users, inUse, level }
   uses: [], // The reachability reports of consumers: { node, program, service, instances, reached, unreached }
-  kept: [], // Instances in rotation because their service fails open, or because they are retained: [node, service]
+  verdicts: [], // For instances whose announced state does not explain it: [node, service, verdict, is in rotation]
   problems: [],
   changes: [],
   keys: [], // of the configuration: { name, product, key, version, time, pairName }
@@ -141,7 +141,7 @@ function update({ index, nodes, ...sections }) {
   if (sections.keys) sections.keys = [...keySections.values()].flat().sort((a, b) => (a.name < b.name ? -1 : 1))
   Object.assign(state, sections)
   rows = nodes ?? rows
-  if (nodes || sections.problems || sections.reasons || sections.kept || sections.uses) Object.assign(state, derive(rows, state))
+  if (nodes || sections.problems || sections.reasons || sections.verdicts || sections.uses) Object.assign(state, derive(rows, state))
   state.ready ||= Boolean(state.process.self)
   const isChanged = Boolean(nodes) || Object.keys(sections).length > 0
   if (isChanged) state.revision++

@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.testing.Sites;
 import io.github.serfhandler.util.ConnectProbe;
@@ -62,7 +63,7 @@ class GuardChecksTest {
       checks.record(due, failures, now);
       now += ROUND;
     }
-    return Sites.used(checks.results().applyTo(snapshot));
+    return Sites.used(snapshot.select(checks.results(), ZonePreference.NONE));
   }
 
   private static String many(String zone, int count) {

@@ -680,7 +680,7 @@ class ConsulApiTest {
     await().until(() -> get(health).body().contains("b1"));
     long index = index(get(health));
 
-    api.updateSnapshot(new ZonePreference(Set.of("*"), 1).applyTo(all));
+    api.updateSnapshot(Sites.prefer(new ZonePreference(Set.of("*"), 1), all));
 
     assertThat(nodesIn(health + "?index=" + index)).containsExactly("a1");
     assertThat(nodesIn(health + "?node-meta=zone:b")).containsExactly("b1");

@@ -624,8 +624,9 @@ class DashboardTest {
         member("b", ALIVE, down),
         member("c", ALIVE, down),
         member("d", FAILED, down));
-    assertThat(first().required("kept").compact())
-        .isEqualTo("[[\"b\",\"shop/web:80\"],[\"c\",\"shop/web:80\"]]");
+    assertThat(first().required("verdicts").compact())
+        .isEqualTo(
+            "[[\"b\",\"shop/web:80\",\"fail_open\",true],[\"c\",\"shop/web:80\",\"fail_open\",true]]");
   }
 
   @Test

@@ -4,7 +4,6 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
-import io.github.serfhandler.app.commands.service.WhyInstance;
 import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
@@ -16,8 +15,9 @@ import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
-import io.github.serfhandler.catalog.Reachability;
-import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.Verdict;
+import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.SerfReader;
@@ -39,21 +39,22 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code services} and {@code nodes} commands, which print the cluster's catalog. Stateless.
  */
 public final class CatalogCommands {
-  private static final String HELD = "held";
+
   private static final String DOWN = "down";
 
   private CatalogCommands() {}
@@ -68,11 +69,8 @@ public final class CatalogCommands {
         .settings("rpc products observe conf_dir");
   }
 
-  /**
-   * A service instance with its status, which is its node's status, {@code held} or {@code down}.
-   * Immutable.
-   */
-  record Row(String product, String service, Instance instance, String status) {
+  /** A service instance with its verdict. Immutable. */
+  record Row(String product, String service, Instance instance, Verdict verdict) {
     private static final Comparator<Row> ORDER =
         Comparator.comparing(Row::product).thenComparing(Row::service).thenComparing(Row::instance);
 
@@ -80,13 +78,8 @@ public final class CatalogCommands {
       return product + "/" + service;
     }
 
-    private String key() {
-      return name() + " " + instance;
-    }
-
-    @Override
-    public String toString() {
-      return key() + " " + status;
+    private boolean isMarkedDown() {
+      return verdict.isAnnounced() && instance.source().down();
     }
   }
 
@@ -107,19 +100,19 @@ public final class CatalogCommands {
       GuardState state =
           new GuardStateFile(Factories.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
               .read(invocation::warn);
-      Instant oldest = Instant.now().minus(settings.value(SettingsTable.GUARD_HOLD));
-      List<Row> rows = rows(catalog, state, oldest);
-      markUnreachable(rows, Factories.reachability(settings));
+      String self = client.agentName();
+      ProductSubscription subscription =
+          Factories.products(settings).subscription(catalog, self, state.products());
+      View view =
+          state.addRetained(
+              catalog.view(subscription), settings.value(SettingsTable.GUARD_HOLD), Instant.now());
+      Snapshot snapshot =
+          new Snapshot(self, catalog, view, Map.of())
+              .select(Factories.reachability(settings), Factories.zones(settings));
+      List<Row> rows = rows(snapshot);
       if (isView) {
-        ProductSubscription subscription =
-            Factories.products(settings)
-                .subscription(catalog, client.agentName(), state.products());
         rows.removeIf(
-            row ->
-                !subscription.sees(row.product(), row.service())
-                    || !(List.of(HELD, MemberStatus.ALIVE.word()).contains(row.status())
-                        || (row.status().equals(DOWN)
-                            && RotationCount.failsOpen(row.instance().source(), catalog))));
+            row -> !subscription.sees(row.product(), row.service()) || !row.verdict().isPassing());
         unknownProducts(settings, catalog).forEach(invocation::note);
       }
       invocation
@@ -160,24 +153,18 @@ public final class CatalogCommands {
 
   /** Returns one line for each service in these rows that has instances out of rotation. */
   static List<String> counts(List<Row> rows, Catalog catalog) {
-    Map<String, Integer> held = new HashMap<>();
+    Predicate<Node> isCounted = RotationCount.counted(catalog);
+    Map<String, List<Verdict>> services = new TreeMap<>();
     for (Row row : rows) {
-      held.merge(row.name(), row.status().equals(HELD) ? 1 : 0, Integer::sum);
+      if (row.verdict().isInRotation()
+          || catalog.node(row.instance().node()).filter(isCounted).isPresent()) {
+        services.computeIfAbsent(row.name(), name -> new ArrayList<>()).add(row.verdict());
+      }
     }
-    List<String> lines = new ArrayList<>();
-    RotationCount.of(catalog)
-        .forEach(
-            (name, count) -> {
-              Integer kept = held.get(name);
-              if (kept != null && count.used() < count.all()) {
-                lines.add(
-                    name
-                        + ": "
-                        + count
-                        + (kept == 0 ? "" : ", and " + kept + " " + InstanceState.RETAINED.word()));
-              }
-            });
-    return lines;
+    services.values().removeIf(all -> all.stream().allMatch(Verdict::isInRotation));
+    return services.entrySet().stream()
+        .map(one -> one.getKey() + ": " + RotationCount.of(one.getValue()))
+        .toList();
   }
 
   /** Returns one line for each product named by the flags that does not exist in the cluster. */
@@ -223,57 +210,23 @@ public final class CatalogCommands {
   private static DownReasons reasons(List<Row> rows, SerfReader client, Settings settings) {
     Set<String> nodes = new HashSet<>();
     for (Row row : rows) {
-      if (row.status().equals(DOWN)) {
+      if (row.isMarkedDown()) {
         nodes.add(row.instance().node());
       }
     }
     return ClusterReport.reasons(settings, client, nodes);
   }
 
-  /**
-   * Returns every service of every node in any state, plus the held instances of nodes that Serf
-   * has forgotten.
-   *
-   * @param oldest losses before this time are ignored, because their hold time has expired
-   */
-  static List<Row> rows(Catalog catalog, GuardState memory, Instant oldest) {
-    Map<String, Row> held = new HashMap<>();
-    for (GuardState.Loss loss : memory.losses()) {
-      if (loss.retained() && loss.at().isAfter(oldest)) {
-        Row row = new Row(loss.product(), loss.service(), loss.instance(), HELD);
-        held.put(row.key(), row);
-      }
+  /** Returns every instance of every node in any state, and those that are only retained. */
+  static List<Row> rows(Snapshot snapshot) {
+    List<Instance> all = new ArrayList<>();
+    snapshot.nodes().forEach(node -> node.services().forEach(one -> all.add(node.instance(one))));
+    snapshot.rotation().services().values().forEach(one -> all.addAll(one.retained().keySet()));
+    Set<Row> rows = new TreeSet<>(Row.ORDER);
+    for (Instance one : all) {
+      rows.add(new Row(one.source().product(), one.source().service(), one, snapshot.verdict(one)));
     }
-    List<Row> rows = new ArrayList<>();
-    for (Node node : catalog.nodes()) {
-      for (ServiceRegistration service : node.services()) {
-        boolean alive = node.status() == MemberStatus.ALIVE;
-        String status = alive && service.down() ? DOWN : node.status().word();
-        Row row = new Row(service.product(), service.service(), node.instance(service), status);
-        Row kept = held.remove(row.key());
-        rows.add(kept != null && !alive ? kept : row);
-      }
-    }
-    rows.addAll(held.values());
-    rows.sort(Row.ORDER);
-    return rows;
-  }
-
-  /** Shows the retained instances that the guard has taken out of rotation as failed. */
-  static void markUnreachable(List<Row> rows, Reachability results) {
-    Set<String> reachable = new HashSet<>();
-    for (Row row : rows) {
-      if (results.reachable().contains(row.instance().endpoint())) {
-        reachable.add(row.name());
-      }
-    }
-    rows.replaceAll(
-        row ->
-            row.status().equals(HELD)
-                    && results.unreachable().contains(row.instance().endpoint())
-                    && reachable.contains(row.name())
-                ? new Row(row.product(), row.service(), row.instance(), MemberStatus.FAILED.word())
-                : row);
+    return new ArrayList<>(rows);
   }
 
   /**
@@ -295,28 +248,39 @@ public final class CatalogCommands {
                 "reason",
                 "labels",
                 "meta",
-                isJson ? "instances" : "name")
-            .optional("reason", "labels", "meta", "name");
+                isJson ? "instances" : "name",
+                "verdict")
+            .optional("reason", "labels", "meta", "name", "verdict");
     for (Row row : rows) {
       Instance instance = row.instance();
       Integer port = instance.port() == 0 ? null : instance.port();
       String addr = Addresses.text(instance.addr());
-      boolean failsOpen =
-          row.status().equals(DOWN) && RotationCount.failsOpen(instance.source(), catalog);
-      String suffix = failsOpen ? WhyInstance.FAIL_OPEN_SUFFIX : "";
+      Verdict verdict = row.verdict();
+      // The status of a retained instance already gives the reason.
+      String local = verdict.rule() == Verdict.Rule.RETAINED ? "" : verdict.reason();
+      String suffix = local.isEmpty() ? "" : "; " + local;
+      Optional<Reason> reported = reasons.of(row.product(), row.service(), instance);
+      String silent =
+          "no response from " + instance.node() + "; run on that node: serf-handler checks";
       String reason =
-          row.status().equals(DOWN)
-              ? reasons
-                      .of(row.product(), row.service(), instance)
-                      .map(Reason::text)
-                      .orElse(
-                          "no response from "
-                              + instance.node()
-                              + "; run on that node: serf-handler checks")
-                  + suffix
-              : null;
+          row.isMarkedDown()
+              ? reported.map(Reason::text).orElse(silent) + suffix
+              : local.isEmpty() ? null : local;
+      MemberStatus node =
+          verdict.isAnnounced()
+              ? MemberStatus.ALIVE
+              : catalog
+                  .node(instance.node())
+                  .map(Node::status)
+                  .filter(one -> one != MemberStatus.ALIVE)
+                  .orElse(MemberStatus.FAILED);
+      String status =
+          verdict.rule() == Verdict.Rule.NODE_GONE ? node.word() : verdict.status().word();
       JsonObject labels = isJson ? instance.source().metadata().content() : JsonObject.EMPTY;
-      InstanceState state = state(row, catalog, reasons);
+      InstanceState state =
+          verdict.status() == Verdict.Status.HELD
+              ? InstanceState.RETAINED
+              : InstanceState.of(node, instance.source(), reported.orElse(Reason.NONE));
       List<NamedInstance> named = NamedInstance.of(instance.node(), instance.source());
       Set<Health> lines = new LinkedHashSet<>();
       Rows ids = new Rows("id", "name", "state", "reason");
@@ -326,8 +290,7 @@ public final class CatalogCommands {
         ids.add(one.id(), one.name(), one.state(state).word(), own);
       }
       Health whole =
-          new Health(
-              isJson ? row.status() : state.word(), reason, ids.isEmpty() ? null : ids.json());
+          new Health(isJson ? status : state.word(), reason, ids.isEmpty() ? null : ids.json());
       for (Health line : isJson || lines.isEmpty() ? Set.of(whole) : lines) {
         table.add(
             row.product(),
@@ -339,7 +302,8 @@ public final class CatalogCommands {
             line.reason(),
             labels.member("tags").orElse(null),
             labels.member("meta").orElse(null),
-            line.names());
+            line.names(),
+            isJson ? verdict.word() : null);
       }
     }
     return table;
@@ -347,18 +311,6 @@ public final class CatalogCommands {
 
   /** The cells that can differ between the IDs at one address. */
   private record Health(String status, @Nullable String reason, @Nullable Object names) {}
-
-  private static InstanceState state(Row row, Catalog catalog, DownReasons reasons) {
-    if (row.status().equals(HELD)) {
-      return InstanceState.RETAINED;
-    }
-    Instance instance = row.instance();
-    Reason reason = reasons.of(row.product(), row.service(), instance).orElse(Reason.NONE);
-    return catalog
-        .node(instance.node())
-        .map(node -> InstanceState.of(node.status(), instance.source(), reason))
-        .orElse(InstanceState.UNKNOWN);
-  }
 
   public static Command nodes() {
     return new Command("nodes", "lists the nodes of the cluster", CatalogCommands::nodes)

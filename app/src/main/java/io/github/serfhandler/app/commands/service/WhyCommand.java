@@ -23,7 +23,6 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -316,11 +315,10 @@ public final class WhyCommand {
     ServiceName wanted = new ServiceName(service.product(), service.service());
     boolean isMeantToReach =
         settings.get(SettingsTable.USES).map(uses -> uses.contains(wanted)).orElse(true);
-    ZonePreference zones = Factories.zones(settings);
+
     return new Knowledge(
         snapshot,
-        zones,
-        new WhyIndex(snapshot, zones),
+        new WhyIndex(snapshot),
         reasons,
         silent,
         shown,
@@ -407,7 +405,9 @@ public final class WhyCommand {
       return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
     }
     int used = (int) instances.stream().filter(WhyInstance::isUsed).count();
-    print("%s: %s on this node".formatted(service, new RotationCount(used, instances.size())));
+    long partly = instances.stream().filter(WhyInstance::isPartlyUsed).count();
+    String rest = partly == 0 ? "" : ", and " + partly + " only in some outputs";
+    print(service + ": " + new RotationCount(used, instances.size()) + " on this node" + rest);
     Map<List<Step>, List<WhyInstance>> byFault = new LinkedHashMap<>();
     for (WhyInstance one : instances) {
       byFault.computeIfAbsent(one.faults(), same -> new ArrayList<>()).add(one);

@@ -1,17 +1,12 @@
 package io.github.serfhandler.app.commands.service;
 
-import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.cluster.status.NamedInstance;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -19,32 +14,18 @@ import java.util.function.Function;
  * computed once for a service with thousands of instances. Confined to one thread.
  */
 final class WhyIndex {
-  private final Map<String, ZonePreference.Choice> choices;
+
   private final View withFailed;
-  private final Map<List<?>, RetainedInstance> retained = new HashMap<>();
   private final Map<String, Function<ServiceRegistration, String>> undrainArguments =
       new HashMap<>();
 
-  WhyIndex(Snapshot snapshot, ZonePreference zones) {
-    choices = zones.choices(snapshot);
+  WhyIndex(Snapshot snapshot) {
     withFailed = snapshot.withFailed();
-    for (RetainedInstance one : snapshot.allZones().retained()) {
-      retained.putIfAbsent(List.of(one.service(), one.instance()), one);
-    }
-  }
-
-  /** Returns the choice among the zones; empty if the service has no zone preference. */
-  Optional<ZonePreference.Choice> choice(ServiceRegistration service) {
-    return Optional.ofNullable(choices.get(service.product() + "/" + service.service()));
   }
 
   /** Returns the number of instances, including those that are down or on failed nodes. */
   int count(ServiceRegistration service) {
     return withFailed.instances(service.product(), service.service()).size();
-  }
-
-  Optional<RetainedInstance> retained(Instance instance) {
-    return Optional.ofNullable(retained.get(List.of(instance.source().service(), instance)));
   }
 
   /** Returns the command that ends the drain of an instance. */

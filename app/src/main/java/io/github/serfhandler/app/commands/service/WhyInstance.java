@@ -6,11 +6,10 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.cluster.status.NamedInstance;
-import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
@@ -40,13 +39,6 @@ import org.jspecify.annotations.Nullable;
  * @param names the containers or service IDs at the address
  */
 public record WhyInstance(String name, List<String> names, List<Step> steps) {
-  /**
-   * Suffix for the reason of an instance that is in rotation only because the service fails open,
-   * see {@link RotationCount#failsOpen}.
-   */
-  public static final String FAIL_OPEN_SUFFIX =
-      "; it stays in rotation because no instance is healthy (fail-open)";
-
   private static final String HAPROXY = "HAProxy";
   private static final String START_REMEDY = "start the daemon: systemctl start serf-handler";
   private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
@@ -98,7 +90,6 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
    */
   record Knowledge(
       Snapshot snapshot,
-      ZonePreference zones,
       WhyIndex index,
       DownReasons reasons,
       Set<String> silent,
@@ -141,7 +132,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     boolean isSeen = known.snapshot.subscription().sees(service.product(), service.service());
     steps.add(ofProduct(service, isSeen, known.snapshot));
     if (isSeen) {
-      WhySelection.step(instance, known.snapshot, known.zones, known.index).ifPresent(steps::add);
+      WhySelection.step(instance, known.snapshot).ifPresent(steps::add);
       addOutputSteps(steps, service, instance, known);
     }
     return new WhyInstance(name, names, steps);
@@ -178,8 +169,9 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
         seesOthers
             ? "check that " + node.name() + " is running, and its Serf agent: systemctl status serf"
             : "this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY;
-    RetainedInstance retained = known.index.retained(instance).orElse(null);
-    if (retained == null) {
+    RetainedInstance retained =
+        snapshot.rotation().service(instance.source().path()).retained().get(instance);
+    if (retained == null || !snapshot.verdict(instance).isPassing()) {
       return condition(Result.FAIL, "node", status, remedy);
     }
     String until = retained.until().truncatedTo(ChronoUnit.SECONDS).toString();
@@ -193,13 +185,15 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
 
   private static Step ofService(
       Node node, ServiceRegistration service, Instance instance, Knowledge known) {
-    if (!service.down() && known.silent.contains(node.name())) {
+    Verdict verdict = known.snapshot.verdict(instance);
+    boolean isHealthy = !service.down() && verdict.rule() != Verdict.Rule.EXCLUDED;
+    if (isHealthy && known.silent.contains(node.name())) {
       return condition(
           Result.WARN,
           "service",
           "its health is unknown: serf-handler does not respond on " + node.name(),
           "check the daemon on " + node.name() + ": systemctl status serf-handler");
-    } else if (!service.down()) {
+    } else if (isHealthy) {
       String warning =
           service.metadata().isWarning()
               ? ", but a check warns: " + service.decodedReason().text()
@@ -224,11 +218,10 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
           "; it is excluded from fail-open because it has never been healthy, or"
               + " failed while others were healthy";
     }
-    boolean isUsed = RotationCount.failsOpen(service, catalog);
     return condition(
-        isUsed ? Result.WARN : Result.FAIL,
+        verdict.isPassing() ? Result.WARN : Result.FAIL,
         "service",
-        reason + (isUsed ? FAIL_OPEN_SUFFIX : ""),
+        reason + (verdict.rule() == Verdict.Rule.FAIL_OPEN ? "; " + verdict.reason() : ""),
         remedy(node, service, why, known));
   }
 
@@ -268,15 +261,13 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
 
   private static void addOutputSteps(
       List<Step> steps, ServiceRegistration service, Instance instance, Knowledge known) {
-    boolean isWanted =
-        known.snapshot.view().instances(service.product(), service.service()).contains(instance);
-    if (!isWanted && steps.stream().noneMatch(step -> step.result == Result.FAIL)) {
-      steps.add(
-          condition(
-              Result.FAIL,
-              "view",
-              "this node excludes it for an unknown reason",
-              "run: serf-handler doctor"));
+    Verdict verdict = known.snapshot.verdict(instance);
+    boolean isWanted = verdict.isInRotation();
+    // HAProxy's own state is more recent than the saved verdict, but not every user may query it.
+    if (verdict.rule() == Verdict.Rule.EJECTED
+        && known.files.stream().allMatch(file -> file.unused().isEmpty())) {
+      String remedy = "see the application's log on " + instance.node();
+      steps.add(new Step(Result.FAIL, true, HAPROXY, verdict.reason(), remedy, true));
     }
     for (WhyFile file : known.files) {
       Step step = ofFile(file, instance, isWanted, known.daemonProblem);
@@ -396,6 +387,12 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     return worst() != Result.FAIL;
   }
 
+  /** Returns whether some outputs have the instance in rotation and others do not. */
+  boolean isPartlyUsed() {
+    return first(Result.FAIL, true).isPresent()
+        && steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
+  }
+
   /** Returns whether nothing but the zone preference keeps the instance out of rotation. */
   boolean isUsable() {
     return steps.stream()
@@ -443,10 +440,8 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     } else if (end.isPresent()) {
       return "%s out of rotation: %s".formatted(they, end.get().finding);
     } else if (output.isPresent()) {
-      boolean isUsedSomewhere =
-          steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
       return "%s %sout of rotation: %s"
-          .formatted(they, isUsedSomewhere ? "partly " : "", output.get().text());
+          .formatted(they, isPartlyUsed() ? "partly " : "", output.get().text());
     }
     return they + " in rotation" + decisive().map(step -> ", but " + step.text()).orElse("");
   }

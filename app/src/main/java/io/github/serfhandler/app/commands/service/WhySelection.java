@@ -3,8 +3,9 @@ package io.github.serfhandler.app.commands.service;
 import io.github.serfhandler.app.commands.service.WhyInstance.Result;
 import io.github.serfhandler.app.commands.service.WhyInstance.Step;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Rotation;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.ZoneProblems;
 import java.util.List;
@@ -18,29 +19,25 @@ final class WhySelection {
   private WhySelection() {}
 
   /** Returns the step of {@link WhyInstance}; empty if this node has made no choice. */
-  static Optional<Step> step(
-      Instance instance, Snapshot snapshot, ZonePreference zones, WhyIndex index) {
-    String product = instance.source().product();
-    String service = instance.source().service();
-    if (snapshot.allZones().instances(product, service).contains(instance)) {
-      return index
-          .choice(instance.source())
-          .map(choice -> ofZone(instance, choice, snapshot, zones));
-    } else if (snapshot.unreachable().contains(instance)) {
+  static Optional<Step> step(Instance instance, Snapshot snapshot) {
+    Verdict verdict = snapshot.verdict(instance);
+    if (verdict.rule() == Verdict.Rule.UNREACHABLE) {
       return Optional.of(
           WhyInstance.condition(
               Result.FAIL,
               "guard",
-              "the mass-loss guard cannot connect to it, and another instance is reachable",
+              verdict.reason() + ", and another instance is reachable",
               "check the network between this node and " + instance.node()));
     }
-    return Optional.empty();
+    Rotation.Service service = snapshot.rotation().service(instance.source().path());
+    return verdict.isPassing() && service.scope() != Rotation.Scope.NO_PREFERENCE
+        ? Optional.of(ofZone(instance, !verdict.isInRotation(), service, snapshot))
+        : Optional.empty();
   }
 
   private static Step ofZone(
-      Instance instance, ZonePreference.Choice choice, Snapshot snapshot, ZonePreference zones) {
-    boolean isBypassed = choice.bypassed().contains(instance);
-    boolean isLocal = ZonePreference.isInOwnZone(instance, snapshot);
+      Instance instance, boolean isBypassed, Rotation.Service choice, Snapshot snapshot) {
+    boolean isLocal = snapshot.isInOwnZone(instance);
     String own = SafeText.escape(snapshot.zoneOf(snapshot.self()));
     String other = SafeText.escape(snapshot.zoneOf(instance.node()));
     String location = other.isEmpty() ? "no zone" : "zone " + other;
@@ -52,10 +49,9 @@ final class WhySelection {
     } else if (!choice.isFailover() && isLocal) {
       finding = "this node uses its own zone " + own;
     } else {
-      String service = instance.source().product() + "/" + instance.source().service();
       finding =
           "this node uses all zones, because "
-              + ZoneProblems.failoverReason(zones, snapshot, List.of(service));
+              + ZoneProblems.failoverReason(snapshot, List.of(instance.source().path()));
     }
     return WhyInstance.condition(
         isBypassed ? Result.FAIL : Result.OK, ZONE, finding + " (prefer_zone)", "");

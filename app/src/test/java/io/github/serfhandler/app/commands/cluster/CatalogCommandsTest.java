@@ -12,6 +12,8 @@ import io.github.serfhandler.catalog.MassLossGuard;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonObject;
@@ -23,6 +25,7 @@ import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +59,7 @@ class CatalogCommandsTest {
     Catalog catalog = members.with(List.of(node));
     Rows table =
         CatalogCommands.table(
-            CatalogCommands.rows(catalog, GuardState.EMPTY, NOW), catalog, DownReasons.NONE, true);
+            rows(catalog, GuardState.EMPTY, NOW), catalog, DownReasons.NONE, true);
     assertThat(table.json().compact())
         .contains("\"labels\":[\"canary\"]", "\"meta\":{\"version\":\"3\"}");
   }
@@ -66,7 +69,7 @@ class CatalogCommandsTest {
     assertThat(
             printed(
                 CatalogCommands.table(
-                    CatalogCommands.rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW),
+                    rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW),
                     Catalog.of(MEMBERS),
                     DownReasons.NONE,
                     false)))
@@ -93,7 +96,7 @@ class CatalogCommandsTest {
     Catalog members = Catalog.of(List.of(member("a", 1, MemberStatus.ALIVE, "svc", "p/job")));
     Node node = members.nodes().get(0).with(one -> one.with(InstanceMetadata.NONE.with(listing)));
     Catalog catalog = members.with(List.of(node));
-    List<CatalogCommands.Row> rows = CatalogCommands.rows(catalog, GuardState.EMPTY, NOW);
+    List<CatalogCommands.Row> rows = rows(catalog, GuardState.EMPTY, NOW);
     assertThat(printed(CatalogCommands.table(rows, catalog, DownReasons.NONE, false)))
         .containsPattern(
             "REASON +NAME\n.* healthy +- +job-1\n.* unhealthy +check c is critical +app:prod:1\n");
@@ -106,8 +109,7 @@ class CatalogCommandsTest {
 
   @Test
   void printsTheServicesAsJson() {
-    List<CatalogCommands.Row> rows =
-        CatalogCommands.rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW);
+    List<CatalogCommands.Row> rows = rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW);
     assertThat(
             CatalogCommands.table(rows.subList(3, 4), Catalog.of(MEMBERS), DownReasons.NONE, true)
                 .json()
@@ -141,7 +143,7 @@ class CatalogCommandsTest {
     assertThat(
             printed(
                 CatalogCommands.table(
-                    CatalogCommands.rows(catalog, GuardState.EMPTY, NOW), catalog, reasons, false)))
+                    rows(catalog, GuardState.EMPTY, NOW), catalog, reasons, false)))
         .contains(
             "drained   drained since noon; it stays in rotation because no instance is"
                 + " healthy (fail-open)");
@@ -161,23 +163,23 @@ class CatalogCommandsTest {
     ProductSubscription subscription = ProductSubscription.of(List.of("p"), List.of());
     guard.pass(Catalog.of(before), subscription, NOW);
     guard.pass(Catalog.of(after), subscription, NOW.plusSeconds(1));
-    assertThat(CatalogCommands.rows(Catalog.of(after), guard.state(), NOW))
-        .extracting(CatalogCommands.Row::status)
+    assertThat(rows(Catalog.of(after), guard.state(), NOW))
+        .extracting(row -> row.verdict().status().word())
         .containsExactly("held", "held");
     Catalog lost = Catalog.of(after);
-    List<CatalogCommands.Row> held = CatalogCommands.rows(lost, guard.state(), NOW);
+    List<CatalogCommands.Row> held = rows(lost, guard.state(), NOW);
     assertThat(printed(CatalogCommands.table(held, lost, DownReasons.NONE, false)))
         .contains(" retained\n");
     assertThat(CatalogCommands.table(held, lost, DownReasons.NONE, true).json().compact())
         .contains("\"status\":\"held\"");
-    assertThat(CatalogCommands.rows(Catalog.of(before), guard.state(), NOW))
-        .extracting(CatalogCommands.Row::status)
+    assertThat(rows(Catalog.of(before), guard.state(), NOW))
+        .extracting(row -> row.verdict().status().word())
         .containsExactly("alive", "alive");
-    assertThat(CatalogCommands.rows(Catalog.of(after.subList(0, 1)), guard.state(), NOW))
-        .extracting(CatalogCommands.Row::toString)
-        .containsExactly("p/web a 10.0.0.1 80 held", "p/web b 10.0.0.2 80 held");
-    assertThat(CatalogCommands.rows(Catalog.of(after), guard.state(), NOW.plusSeconds(60)))
-        .extracting(CatalogCommands.Row::status)
+    assertThat(rows(Catalog.of(after.subList(0, 1)), guard.state(), NOW))
+        .extracting(row -> row.instance() + " " + row.verdict().status().word())
+        .containsExactly("a 10.0.0.1 80 held", "b 10.0.0.2 80 held");
+    assertThat(rows(Catalog.of(after), guard.state(), NOW.plusSeconds(60)))
+        .extracting(row -> row.verdict().status().word())
         .containsExactly("failed", "failed");
   }
 
@@ -251,7 +253,7 @@ class CatalogCommandsTest {
         Catalog.of(
             List.of(
                 member("a", 1, MemberStatus.ALIVE, "svc", "shop/web,shop/blog,shop/db,blog/db")));
-    List<CatalogCommands.Row> rows = CatalogCommands.rows(catalog, GuardState.EMPTY, NOW);
+    List<CatalogCommands.Row> rows = rows(catalog, GuardState.EMPTY, NOW);
     assertThat(CatalogCommands.select(rows, typed, catalog).orElse(null)).isEqualTo(message);
     assertThat(rows.stream().map(row -> row.product() + "/" + row.service()).toList())
         .hasToString("[" + selected + "]");
@@ -266,5 +268,11 @@ class CatalogCommandsTest {
         .containsExactly("product1/web", "product2/public");
     assertThat(NamesCommand.names(nodes, "SERVICE", "w")).containsExactly("web");
     assertThat(NamesCommand.names(nodes, "PRODUCT/SERVICE[,...]", "w")).isEmpty();
+  }
+
+  private static List<CatalogCommands.Row> rows(Catalog catalog, GuardState state, Instant now) {
+    View view = catalog.view(ProductSubscription.of(catalog.products(), List.of()));
+    return CatalogCommands.rows(
+        new Snapshot("", catalog, state.addRetained(view, Duration.ofSeconds(30), now), Map.of()));
   }
 }

@@ -11,7 +11,6 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.PassResult;
@@ -80,8 +79,7 @@ class WhyInstanceTest {
         List.of(),
         new Knowledge(
             snapshot,
-            ZonePreference.NONE,
-            new WhyIndex(snapshot, ZonePreference.NONE),
+            new WhyIndex(snapshot),
             reasons,
             Set.of(),
             List.of(files),

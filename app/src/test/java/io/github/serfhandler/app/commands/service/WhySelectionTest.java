@@ -48,16 +48,11 @@ class WhySelectionTest {
     Reachability results =
         new Reachability(
             Set.of(new InetSocketAddress(HOST, 1)), Set.of(new InetSocketAddress(HOST, 3)));
-    Snapshot snapshot = ZONES.applyTo(results.applyTo(new Snapshot("a1", catalog, view, Map.of())));
+    Snapshot snapshot = new Snapshot("a1", catalog, view, Map.of()).select(results, ZONES);
     Node node = snapshot.node(name).orElseThrow();
 
     WhyInstance.Step step =
-        WhySelection.step(
-                node.instance(node.services().get(0)),
-                snapshot,
-                ZONES,
-                new WhyIndex(snapshot, ZONES))
-            .orElseThrow();
+        WhySelection.step(node.instance(node.services().get(0)), snapshot).orElseThrow();
 
     assertThat(step.result()).isEqualTo(result);
     assertThat(step.finding()).contains(finding);
