@@ -2,10 +2,7 @@ package io.github.serfhandler.catalog;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -195,15 +192,6 @@ public record View(
     products.forEach(
         (product, services) ->
             services.forEach((service, all) -> action.accept(product + "/" + service, all)));
-  }
-
-  /** Returns the retained instances by {@code PRODUCT/SERVICE}. */
-  public Map<String, Set<Instance>> retainedByService() {
-    Map<String, Set<Instance>> all = new HashMap<>();
-    for (RetainedInstance one : retained) {
-      all.computeIfAbsent(one.serviceName(), name -> new HashSet<>()).add(one.instance());
-    }
-    return all;
   }
 
   /** Returns a copy whose maps can be changed. */

@@ -112,7 +112,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     return backends;
   }
 
-  private static Backend of(ServiceName service, List<Instance> instances, Snapshot snapshot) {
+  static Backend of(ServiceName service, List<Instance> instances, Snapshot snapshot) {
     Set<InetSocketAddress> inService = new HashSet<>();
     boolean anyDown = !snapshot.view().down(service.product(), service.service()).isEmpty();
     if (anyDown) {

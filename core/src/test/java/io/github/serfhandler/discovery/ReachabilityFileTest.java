@@ -9,13 +9,15 @@ import io.github.serfhandler.testkit.ManualClock;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReachabilityFileTest {
   private static final Reachability RESULTS =
-      new Reachability(Set.of(Sites.endpoint("a1")), Set.of(new InetSocketAddress("::1", 80)));
+      new Reachability(Set.of(Sites.endpoint("a1")), Set.of(new InetSocketAddress("::1", 80)))
+          .withEjected(Map.of("shop/web", Set.of(Sites.endpoint("a2"))));
 
   @Test
   void resultsExpireUnlessTheDaemonRenewsThem(@TempDir Path folder) {

@@ -91,8 +91,7 @@ class HistoryTest {
   private void show(Member member) {
     history.open(folder);
     Catalog catalog = Catalog.of(List.of(member, member("web2", ALIVE, "svc=shop/web:80")));
-    recorder.snapshot(
-        new Snapshot("web2", catalog, View.EMPTY, Map.of()), new ZonePreference(Set.of(), 1));
+    recorder.snapshot(new Snapshot("web2", catalog, View.EMPTY, Map.of()));
   }
 
   @ParameterizedTest
@@ -142,7 +141,7 @@ class HistoryTest {
             View.EMPTY,
             Map.of());
     for (int i = 0; i < 100; i++) {
-      recorder.snapshot(idle, new ZonePreference(Set.of(), 1));
+      recorder.snapshot(idle);
     }
     show(member("web1", ALIVE, "release=1"));
     show(member("web1", ALIVE, "release=2"));

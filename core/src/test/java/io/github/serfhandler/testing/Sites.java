@@ -33,8 +33,9 @@ public final class Sites {
 
   /**
    * Returns a snapshot from a description such as {@code a1 a2:down b1:retained}. The first letter
-   * of a node's name is its zone, except that x means none. The states are down, retained, failed,
-   * idle (weight 0), unchecked, failing (for lb only) and active (of an active/standby service).
+   * of a node's name is its zone, except that x means none. The states are down, starting,
+   * retained, failed, idle (weight 0), unchecked, failing (for lb only) and active (of an
+   * active/standby service).
    */
   public static Snapshot of(String description) {
     List<Member> members = new ArrayList<>(List.of(member("lb", "127.0.0.1", ALIVE, "zone=a")));
@@ -89,7 +90,8 @@ public final class Sites {
         List.of("retained", "failed").contains(state) ? FAILED : ALIVE,
         "svc=shop/web:80",
         "zone=" + name.substring(0, 1).replace("x", ""),
-        "down=" + (state.equals("down") ? "shop/web" : ""),
+        "down=" + (List.of("down", "starting").contains(state) ? "shop/web" : ""),
+        "starting=" + (state.equals("starting") ? "shop/web" : ""),
         "shop.web.weight=" + (state.equals("idle") ? 0 : 100),
         "shop.web.check=" + (state.equals("unchecked") ? "off" : "tcp"));
   }

@@ -174,6 +174,12 @@ class FailingRequestsIT {
     assertThat(balancer.run("exec curl -sSf 127.0.0.1:8500/metrics"))
         .containsPattern("serf_handler_haproxy_outliers\\{.*web.*} 1");
     Waiting.until(
+        "the verdict",
+        () ->
+            assertThat(balancer.command("services").out())
+                .containsPattern("web3 .* has ejected it"));
+    assertThat(SoakCluster.get(balancer, "/v1/health/service/web?passing")).hasSize(3);
+    Waiting.until(
         "the history",
         () -> assertThat(balancer.command("history", "shop/web").out()).contains(text));
     Waiting.until(
@@ -182,6 +188,7 @@ class FailingRequestsIT {
     long failed = requests.failures().size() - failedBefore;
     assertThat(failed).as("the failures of the retries").isLessThan(sent / 10);
     repair();
+    assertThat(balancer.command("services").out()).doesNotContain("ejected");
     trial.report(
         "%d requests failed before the ejection, and %d of %d afterwards",
         failedBefore, failed, sent);

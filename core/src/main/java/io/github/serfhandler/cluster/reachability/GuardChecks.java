@@ -111,8 +111,7 @@ final class GuardChecks {
     Map<InetSocketAddress, Check> before = checks;
     checks = new HashMap<>();
     boolean isSuspected = now - suspectedUntil < 0;
-    Map<String, Set<Instance>> retained = guarded.view().retainedByService();
-    if (!isSuspected && retained.isEmpty()) {
+    if (!isSuspected && guarded.view().retained().isEmpty()) {
       return false;
     }
     Map<String, Set<Instance>> lost = new HashMap<>();
@@ -126,7 +125,7 @@ final class GuardChecks {
         .view()
         .forEachService(
             (service, inRotation) -> {
-              boolean hasRetained = retained.containsKey(service);
+              boolean hasRetained = !guarded.rotation().service(service).retained().isEmpty();
               if (isAllowed.test(service) && (isSuspected || hasRetained)) {
                 add(
                     service,

@@ -100,7 +100,7 @@ final class CatalogEndpoints {
   }
 
   /** Applies the zone preference, unless only bypassed instances can satisfy the request. */
-  private static List<ServiceEntry> preferred(List<ServiceEntry> matching) {
+  static List<ServiceEntry> preferred(List<ServiceEntry> matching) {
     List<ServiceEntry> preferred = matching.stream().filter(one -> !one.isBypassed()).toList();
     return preferred.stream().anyMatch(ServiceEntry::passing) ? preferred : matching;
   }

@@ -150,7 +150,10 @@ public final class Metrics implements SnapshotListener {
           "serf_handler_snapshot_timestamp_seconds",
           "Time when the Serf agent last confirmed the state of the cluster, in seconds since the Unix epoch.",
           seconds(now.time()));
-      cluster(now.result().snapshot(), out);
+    }
+    Snapshot snapshot = latest; // As in DNS and the API, even while the disk is stalled.
+    if (snapshot != null) {
+      cluster(snapshot, out);
     }
     out.counter(
         "serf_handler_guard_held_total",

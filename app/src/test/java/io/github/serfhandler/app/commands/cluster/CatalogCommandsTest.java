@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.commands.VerdictExamples;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.catalog.GuardState;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the output of {@code services} and {@code nodes}. */
 class CatalogCommandsTest {
@@ -123,7 +125,8 @@ class CatalogCommandsTest {
                     "port": 90,
                     "product": "product2",
                     "service": "public",
-                    "status": "alive"
+                    "status": "alive",
+                    "verdict": "healthy"
                 }
             ]\
             """);
@@ -274,5 +277,24 @@ class CatalogCommandsTest {
     View view = catalog.view(ProductSubscription.of(catalog.products(), List.of()));
     return CatalogCommands.rows(
         new Snapshot("", catalog, state.addRetained(view, Duration.ofSeconds(30), now), Map.of()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.github.serfhandler.app.commands.VerdictExamples#rows")
+  void followsTheTableInTheManual(String verdict, boolean isInRotation, boolean isBalanced) {
+    Snapshot snapshot = VerdictExamples.snapshot();
+    List<CatalogCommands.Row> rows = CatalogCommands.rows(snapshot);
+    rows.removeIf(row -> !row.instance().node().equals(verdict));
+
+    assertThat(
+            CatalogCommands.table(rows, snapshot.catalog(), DownReasons.NONE, true)
+                .json()
+                .compact())
+        .contains("\"verdict\":\"" + verdict + "\"");
+    assertThat(CatalogCommands.counts(rows, snapshot.catalog())).hasSize(isInRotation ? 0 : 1);
+    if (!isBalanced) {
+      assertThat(printed(CatalogCommands.table(rows, snapshot.catalog(), DownReasons.NONE, false)))
+          .doesNotEndWith(" healthy\n");
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.commands.VerdictExamples;
 import io.github.serfhandler.app.commands.service.WhyInstance.Knowledge;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardState.Cause;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class WhyInstanceTest {
   private static final String WEB = "shop/web:80 on web1 ";
@@ -231,5 +233,29 @@ class WhyInstanceTest {
     assertThat(why(file(true, true, "")).answer())
         .isEqualTo(
             WEB + "is partly out of rotation: load balancers send it no requests: its weight is 0");
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.github.serfhandler.app.commands.VerdictExamples#rows")
+  void followsTheTableInTheManual(String verdict, boolean isInRotation, boolean isBalanced) {
+    Snapshot snapshot = VerdictExamples.snapshot();
+    Node node = snapshot.node(verdict).orElseThrow();
+    Knowledge known =
+        new Knowledge(
+            snapshot,
+            new WhyIndex(snapshot),
+            DownReasons.NONE,
+            Set.of(),
+            List.of(),
+            List.of("DNS"),
+            Map.of(),
+            "");
+
+    WhyInstance why = WhyInstance.of(node, node.services().get(0), List.of(), known);
+
+    assertThat(why.isUsed()).isEqualTo(isBalanced);
+    assertThat(why.answer())
+        .contains(
+            isBalanced ? "is in rotation" : isInRotation ? "is partly out" : "is out of rotation");
   }
 }

@@ -1,0 +1,21 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.service.DownReasons;
+import java.util.List;
+
+/** Shows tests in other packages what the HTTP API serves. */
+public final class ApiOutput {
+  private ApiOutput() {}
+
+  /** Returns the nodes on which shop/web passes, in the whole catalog or in /v1/health/service. */
+  public static List<String> passing(Snapshot snapshot, boolean isCatalog) {
+    List<Datacenter.ServiceEntry> all =
+        new CatalogData(snapshot, DownReasons.NONE, false).datacenter("shop").instances("web");
+    return (isCatalog ? all : CatalogEndpoints.preferred(all))
+        .stream()
+            .filter(Datacenter.ServiceEntry::passing)
+            .map(one -> one.instance().node())
+            .toList();
+  }
+}
