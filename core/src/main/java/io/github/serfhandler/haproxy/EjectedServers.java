@@ -53,11 +53,6 @@ final class EjectedServers {
   }
 
   private String process() throws LiveUpdateException, InterruptedException {
-    return socket
-        .send("show info")
-        .lines()
-        .filter(line -> line.startsWith("Pid:"))
-        .findAny()
-        .orElse("");
+    return RuntimeResponses.process(socket.send("show info"));
   }
 }

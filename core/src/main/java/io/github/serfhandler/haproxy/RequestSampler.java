@@ -4,6 +4,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
+import io.github.serfhandler.haproxy.ServerStatistics.Counter;
 import io.github.serfhandler.haproxy.traffic.Sample;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import java.time.Duration;
@@ -52,7 +53,10 @@ final class RequestSampler {
 
     // Confined to the thread that polls.
     @Nullable ServerStatistics backend;
-    Map<String, ServerStatistics> servers = Map.of();
+    Map<String, RequestCounter> servers = Map.of();
+
+    /** Whether the requests of a server without a counter are known to be recent. */
+    boolean startsAtZero;
 
     Watched(ServiceTraffic traffic) {
       this.traffic = traffic;
@@ -71,6 +75,9 @@ final class RequestSampler {
   private final LongSupplier nanoTime;
   private volatile Map<String, Watched> backends = Map.of();
   private long activeAt;
+
+  /** The HAProxy process of the last poll; empty before the first. */
+  private String process = "";
 
   RequestSampler(HaproxySettings settings, RuntimeSocket socket, LongSupplier nanoTime) {
     this.settings = settings;
@@ -108,6 +115,7 @@ final class RequestSampler {
   /** Takes over the counts and verdicts of a sampler that has stopped. */
   void resume(RequestSampler earlier) {
     backends = earlier.backends;
+    process = earlier.process;
   }
 
   Result poll(boolean isEjecting) throws LiveUpdateException, InterruptedException {
@@ -138,10 +146,26 @@ final class RequestSampler {
 
   private List<ServerStatistics> totals() throws LiveUpdateException, InterruptedException {
     try {
-      return ServerStatistics.parse(socket.send("show stat -1 2 -1"));
+      return read("show stat -1 2 -1");
     } catch (NotRunningException | NoSocketException e) {
       return List.of(); // Without backends, all verdicts end.
     }
+  }
+
+  /** Reads statistics, and notices a reload, after which counters may exceed their old values. */
+  private List<ServerStatistics> read(String commands)
+      throws LiveUpdateException, InterruptedException {
+    String response = socket.send("show info;" + commands);
+    String current = RuntimeResponses.process(response);
+    if (!current.isEmpty() && !current.equals(process)) {
+      for (Watched watched : backends.values()) {
+        watched.backend = null;
+        watched.servers = Map.of();
+        watched.startsAtZero = !process.isEmpty();
+      }
+      process = current;
+    }
+    return ServerStatistics.parse(response);
   }
 
   private Map<String, Watched> active(List<ServerStatistics> totals) {
@@ -151,10 +175,13 @@ final class RequestSampler {
     backends.forEach(
         (name, watched) -> {
           ServerStatistics total = byName.get(name);
+          boolean isUnused = total != null && total.count(Counter.ATTEMPTS) == 0;
+          watched.startsAtZero |= isUnused;
           boolean isInUse =
-              total != null
-                  && (total.open() > 0 || (total.attempts() > 0 && !total.equals(watched.backend)));
-          if (isInUse || watched.traffic.hasVerdict()) {
+              total != null && (total.open() > 0 || (!isUnused && !total.equals(watched.backend)));
+          if (isInUse
+              || watched.traffic.hasVerdict()
+              || watched.servers.values().stream().anyMatch(RequestCounter::needsReading)) {
             active.put(name, watched);
           }
           watched.backend = total;
@@ -171,7 +198,7 @@ final class RequestSampler {
               // The ID is used because a frontend may have the same name.
               .map(backend -> "show stat " + backend.backendId() + " 4 -1")
               .collect(Collectors.joining(";"));
-      rows.addAll(ServerStatistics.parse(socket.send(commands)));
+      rows.addAll(read(commands));
     }
     return rows.stream().collect(Collectors.groupingBy(ServerStatistics::backend));
   }
@@ -179,15 +206,23 @@ final class RequestSampler {
   private static Map<Instance, Sample> samples(
       Watched watched, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     Map<Instance, Sample> samples = new LinkedHashMap<>();
-    Map<String, ServerStatistics> next = new HashMap<>();
+    Map<String, RequestCounter> next = new HashMap<>();
     for (ServerStatistics row : rows) {
+      RequestCounter counter = watched.servers.get(row.name());
+      ServerStatistics last = counter == null ? null : counter.last();
+      boolean isKnown = last == null ? watched.startsAtZero : row.continues(last);
+      if (counter == null || !isKnown || counter.isResetIn(row)) {
+        counter = new RequestCounter();
+      }
+      next.put(row.name(), counter);
+      Sample sample = isKnown ? counter.next(row) : counter.skip(row);
       Instance instance = wanted.get(row.endpoint());
       if (instance != null && row.isUp()) {
-        samples.put(instance, row.since(watched.servers.get(row.name())));
-        next.put(row.name(), row);
+        samples.put(instance, sample);
       }
     }
     watched.servers = next;
+    watched.startsAtZero = false;
     return samples;
   }
 

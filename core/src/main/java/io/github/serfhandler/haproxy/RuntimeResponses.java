@@ -171,6 +171,11 @@ final class RuntimeResponses {
     return checks;
   }
 
+  /** Returns the line of {@code show info} that identifies the process; empty if there is none. */
+  static String process(String response) {
+    return response.lines().filter(line -> line.startsWith("Pid:")).findFirst().orElse("");
+  }
+
   /** Splits a line of CSV whose fields may be quoted. */
   static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();

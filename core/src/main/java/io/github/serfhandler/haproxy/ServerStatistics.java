@@ -1,10 +1,10 @@
 package io.github.serfhandler.haproxy;
 
-import io.github.serfhandler.haproxy.traffic.RequestCounts;
-import io.github.serfhandler.haproxy.traffic.Sample;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,29 +14,62 @@ import org.jspecify.annotations.Nullable;
 /**
  * The counters of a server or a backend in {@code show stat} (management guide, 9.1). Immutable.
  *
- * <p>A server's counters omit the responses that HAProxy generates and the aborts of clients.
- *
  * @param endpoint the address and port in the format of {@link RunningServer#endpoint}
  * @param isUp whether the server is neither down, in maintenance nor drained by force
- * @param attempts the number of times that a request was sent, including retries
- * @param selections the number of requests for which the server was chosen
- * @param responses the number of responses with a status below 500; negative in TCP mode
- * @param clientErrors the number of responses with a 4xx status
+ * @param open the number of attempts that are in progress
  */
 record ServerStatistics(
     long backendId,
     String backend,
     String name,
     String endpoint,
+    boolean isHttp,
     boolean isUp,
     long weight,
     long open,
-    long attempts,
-    long selections,
-    long responses,
-    long clientErrors,
-    long errors,
-    long redispatched) {
+    Map<Counter, Long> counters) {
+
+  /** The events that HAProxy 2.6 and 3.0 count for a server. A request can cause several. */
+  enum Counter {
+    /** A request was sent or retried. Unlike {@code lbtot}, this includes requests with cookies. */
+    ATTEMPTS("stot"),
+    /** An interim response, such as 100 Continue, or an upgrade. */
+    INFORMATIONAL("hrsp_1xx"),
+    /** The headers of a final response without a 5xx status, whatever happens to its body. */
+    GOOD_HEADERS("hrsp_2xx hrsp_3xx hrsp_4xx hrsp_other"),
+    STATUS_4XX("hrsp_4xx"),
+    /** Omits the responses that HAProxy generates. */
+    STATUS_5XX("hrsp_5xx"),
+    /** The last attempt to connect failed. */
+    CONNECT_ERRORS("econ"),
+    /** Rises by up to two for a missing or broken response, and by up to one if it is retried. */
+    RESPONSE_ERRORS("eresp"),
+    /** A transfer broke off, which is also a response error, or timed out, which is not. */
+    SERVER_ABORTS("srv_abrt"),
+    CLIENT_ABORTS("cli_abrt"),
+    /** Rises once if a retry stays at the server, and once if the request had already been sent. */
+    RETRIES("wretr"),
+    /** A retry went to another server. */
+    REDISPATCHES("wredis");
+
+    private final String columns;
+
+    Counter(String columns) {
+      this.columns = columns;
+    }
+  }
+
+  long count(Counter counter) {
+    return counters.getOrDefault(counter, 0L);
+  }
+
+  /**
+   * Returns whether the events since an earlier reading of this slot belong to its current
+   * instance, and to that instance's current period in rotation.
+   */
+  boolean continues(ServerStatistics earlier) {
+    return earlier.isUp ? endpoint.equals(earlier.endpoint) : earlier.open == 0;
+  }
 
   /** Parses the responses to one or more commands. Unknown backends have no rows. */
   static List<ServerStatistics> parse(String response) {
@@ -63,23 +96,21 @@ record ServerStatistics(
   }
 
   private static ServerStatistics of(UnaryOperator<String> row) {
-    boolean isHttp = row.apply("mode").equals("http");
+    Map<Counter, Long> counters = new EnumMap<>(Counter.class);
+    for (Counter counter : Counter.values()) {
+      counters.put(counter, sum(row, counter.columns.split(" ", -1)));
+    }
     String status = row.apply("status");
     return new ServerStatistics(
         sum(row, "iid"),
         row.apply("pxname"),
         row.apply("svname"),
         endpoint(row.apply("addr")),
+        row.apply("mode").equals("http"),
         status.startsWith("UP") || status.equals("no check"),
         sum(row, "uweight"),
         sum(row, "scur"),
-        sum(row, "stot"),
-        sum(row, "lbtot"),
-        isHttp ? sum(row, "hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_other") : -1,
-        sum(row, "hrsp_4xx"),
-        // In TCP mode, a reset is a normal way to end a connection.
-        isHttp ? sum(row, "econ", "eresp", "hrsp_5xx") : sum(row, "econ"),
-        sum(row, "wredis"));
+        Collections.unmodifiableMap(counters));
   }
 
   private static String endpoint(String text) {
@@ -102,34 +133,5 @@ record ServerStatistics(
       }
     }
     return sum;
-  }
-
-  /**
-   * Returns the requests since an earlier reading of the same slot. There are none if the slot had
-   * another instance, or if a reload or {@code clear counters all} has reset the counters.
-   */
-  Sample since(@Nullable ServerStatistics last) {
-    if (last == null
-        || !endpoint.equals(last.endpoint)
-        || selections < last.selections
-        || responses < last.responses
-        || clientErrors < last.clientErrors
-        || errors < last.errors
-        || redispatched < last.redispatched) {
-      // Count the requests that are already waiting, so that long polls at all servers are known.
-      return new Sample(
-          RequestCounts.NONE,
-          responses < 0 ? 0 : Math.max(0, Math.min(open, attempts - responses)),
-          open);
-    }
-    long started = selections - last.selections;
-    long failed = errors - last.errors;
-    long moved = redispatched - last.redispatched;
-    long succeeded =
-        responses < 0 ? Math.max(0, started - failed - moved) : responses - last.responses;
-    return new Sample(
-        new RequestCounts(succeeded, failed, moved, 0, clientErrors - last.clientErrors, 0),
-        started,
-        open);
   }
 }

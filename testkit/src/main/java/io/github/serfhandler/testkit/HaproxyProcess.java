@@ -155,10 +155,10 @@ public final class HaproxyProcess implements AutoCloseable {
     }
   }
 
-  /** Returns the path of the haproxy binary, which on Debian is only on root's PATH. */
+  /** Returns the haproxy on the PATH, or else Debian's, which is only on root's PATH. */
   private static Path find() {
     Path usual = Path.of("/usr/sbin/haproxy");
-    return Files.isExecutable(usual)
+    return Installed.find("haproxy").isEmpty() && Files.isExecutable(usual)
         ? usual
         : ShortCommand.find("haproxy", "apt-get install -y haproxy");
   }

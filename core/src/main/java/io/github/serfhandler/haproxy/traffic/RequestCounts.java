@@ -4,9 +4,9 @@ package io.github.serfhandler.haproxy.traffic;
  * The outcomes of the requests to an instance in some period. In TCP mode, a request is a
  * connection. Immutable.
  *
- * @param succeeded the responses with a status below 500
- * @param errors the failures that a client saw: a status of 500 or above, a timeout, an invalid
- *     response or a failed connection
+ * @param succeeded the complete responses with a status below 500
+ * @param errors the failures that a client saw: a status of 500 or above, a timeout, an invalid or
+ *     incomplete response or a failed connection
  * @param redispatched the requests that the load balancer had to send to another instance
  * @param unanswered the requests that were sent while the instance responded to none
  * @param clientErrors those of {@code succeeded} that had a 4xx status

@@ -3,8 +3,8 @@ package io.github.serfhandler.haproxy.traffic;
 /**
  * What a load balancer has seen of an instance since the previous sample. Immutable.
  *
- * @param ended the requests that have received a response or have failed
- * @param started the number of requests that were sent
- * @param open the number of connections that are open now
+ * @param ended the requests that have succeeded or failed
+ * @param started the number of requests that were sent, or that ended without having waited
+ * @param open an upper bound of the requests that wait for a response now
  */
 public record Sample(RequestCounts ended, long started, long open) {}
