@@ -10,13 +10,13 @@ import java.util.Map;
  *
  * <p>An ejected server is ready and has the weight 0. If an operator then takes it out of rotation,
  * {@link UpdatePlan} would mistake that weight for its own mark, and make the server ready again.
- * The server therefore gets its weight back first.
+ * The server therefore gets its weight and its check back first.
  */
 final class EjectedServers {
   private final RuntimeSocket socket;
 
-  /** The normal weight of each server that the last plan ejected, by {@link RunningServer#key}. */
-  private Map<String, Integer> weights = Map.of();
+  /** The {@link UpdatePlan#ejected} of the last plan. */
+  private Map<String, List<String>> undo = Map.of();
 
   /** The process in which they were ejected. Another process takes its states from the file. */
   private String process = "";
@@ -26,29 +26,28 @@ final class EjectedServers {
   }
 
   /** Records the servers that a completed plan has left ejected. */
-  void remember(Map<String, Integer> ejected) throws LiveUpdateException, InterruptedException {
+  void remember(Map<String, List<String>> ejected)
+      throws LiveUpdateException, InterruptedException {
     process = ejected.isEmpty() ? "" : process();
-    weights = ejected;
+    undo = ejected;
   }
 
   /**
-   * Restores the weight of each ejected server that an operator has changed, and returns whether
-   * there was one. Must precede each plan.
+   * Ends the ejection of each server that an operator has changed, and returns whether there was
+   * one. Must precede each plan.
    */
   boolean yieldToOperator(List<RunningServer> actual)
       throws LiveUpdateException, InterruptedException {
     List<String> commands =
         actual.stream()
-            .filter(
-                one ->
-                    !weights.isEmpty() && one.isOutOfRotation() && weights.containsKey(one.key()))
-            .map(one -> "set server " + one.path() + " weight " + weights.get(one.key()))
+            .filter(one -> !undo.isEmpty() && one.isOutOfRotation())
+            .flatMap(one -> undo.getOrDefault(one.key(), List.of()).stream())
             .toList();
     boolean isChanged = !commands.isEmpty() && process().equals(process);
     if (isChanged) {
       socket.run(commands);
     }
-    weights = Map.of();
+    undo = Map.of();
     return isChanged;
   }
 

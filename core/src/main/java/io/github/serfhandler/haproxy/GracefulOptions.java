@@ -65,6 +65,11 @@ record GracefulOptions(Optional<List<String>> defaults) {
     return !matching("default-server.* observe layer[47].*").isEmpty();
   }
 
+  /** Returns whether {@code health down} is known to last, and to spare running requests. */
+  boolean allowsMarkingDown() {
+    return lacks("default-server.* (on-marked-down|agent-check|track)\\b.*");
+  }
+
   /** Returns the connect timeout in force, or a minute if the user's value is not understood. */
   Duration connectTimeout() {
     if (setsConnectTimeout()) {

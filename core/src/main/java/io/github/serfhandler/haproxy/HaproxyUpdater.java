@@ -119,6 +119,9 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** Whether the settings allow ejection, and the user's defaults do not take precedence. */
   private volatile boolean isEjecting;
 
+  /** See {@link GracefulOptions#allowsMarkingDown}. */
+  private volatile boolean mayMarkDown;
+
   private @Nullable List<FileFingerprint> defaultsRead;
 
   /** The snapshot of the last {@link #updateServers}; null before the first. */
@@ -193,6 +196,11 @@ public final class HaproxyUpdater implements LiveUpdate {
     return requests.traffic();
   }
 
+  /** Returns the outliers, the failing services and the ejections that have no effect. */
+  List<Problem> problems() {
+    return requests.problems();
+  }
+
   /** Reads the request counters, and ejects or restores servers accordingly. */
   RequestSampler.Result pollRequests() throws LiveUpdateException, InterruptedException {
     RequestSampler.Result result = requests.poll(isEjecting);
@@ -220,13 +228,14 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /** Reads the user's defaults if they have changed. */
-  private void checkObserveOption() {
-    if (isEjectionAllowed && defaults.isPresent()) {
-      List<FileFingerprint> current = defaults.get().fingerprints();
-      if (!current.equals(defaultsRead)) {
-        defaultsRead = current;
-        isEjecting = !new GracefulOptions(defaults.get().read()).hasObserve();
-      }
+  private void checkDefaults() {
+    UserDefaults source = defaults.orElseGet(() -> new UserDefaults(settings.head(), List.of()));
+    List<FileFingerprint> current = source.fingerprints();
+    if (!current.equals(defaultsRead)) {
+      defaultsRead = current;
+      GracefulOptions options = new GracefulOptions(source.read());
+      mayMarkDown = options.allowsMarkingDown();
+      isEjecting = isEjectionAllowed && defaults.isPresent() && !options.hasObserve();
     }
   }
 
@@ -274,7 +283,12 @@ public final class HaproxyUpdater implements LiveUpdate {
       }
       // Slots with connections are filled last, because LostServers judges them by their address.
       actual = actual.stream().sorted(Comparator.comparing(this::hasConnections)).toList();
-      plan = new UpdatePlan(desired, actual, mayDrain(snapshot, actual));
+      plan =
+          new UpdatePlan(
+              desired,
+              actual,
+              mayDrain(snapshot, actual),
+              name -> mayMarkDown && requests.hasStickyClients(name));
       Optional<String> unapplied = plan.addresses.stream().filter(done::contains).findFirst();
       if (unapplied.isEmpty()) {
         socket.run(plan.commands);
@@ -300,7 +314,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
       String unused = save("1\n"); // HAProxy warns if the state file is missing.
     }
-    checkObserveOption();
+    checkDefaults();
     boolean current = runsCurrentFile();
     Servers servers = updateServers(snapshot);
     List<Backend> desired = servers.desired;
@@ -370,7 +384,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       SortedMap<String, Reason> rejections = new TreeMap<>();
       for (RunningServer server : byBackend.getOrDefault(backend.name(), List.of())) {
         String node = nodes.get(server.endpoint());
-        if (node == null || server.isOutOfRotation()) {
+        if (node == null || server.isOutOfRotation() || server.isMarkedDown()) {
           continue;
         }
         String check = checks.getOrDefault(server.path(), "");
@@ -470,7 +484,7 @@ public final class HaproxyUpdater implements LiveUpdate {
                       "put it back in rotation: echo \"set server %s state ready\" | socat stdio %s"
                           .formatted(path, settings.socket().orElseThrow())));
     }
-    if (server.stopped()) {
+    if (server.stopped() && !server.isMarkedDown()) {
       String check = checks.getOrDefault(path, "");
       return Optional.of(
           problem(

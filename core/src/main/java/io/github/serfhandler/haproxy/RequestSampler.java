@@ -7,6 +7,10 @@ import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.haproxy.ServerStatistics.Counter;
 import io.github.serfhandler.haproxy.traffic.Sample;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  * backend. Thread-safe, but only one thread may call {@link #poll}.
  *
  * <p>A poll first reads one line per backend, and then the servers of the backends that are in use.
+ *
+ * <p>The counters also verify each ejection. If an ejected server still gets requests, its backend
+ * has sticky clients, so {@link UpdatePlan} marks the server down. If the requests continue, that
+ * is reported until the instance is no longer an outlier, or has had none for a minute.
  */
 final class RequestSampler {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -46,8 +55,20 @@ final class RequestSampler {
    */
   record Result(boolean needsUpdate, List<Instance> suspects, Duration again) {}
 
+  /**
+   * The last request to an ejected instance.
+   *
+   * @param isConfirmed whether it arrived after the attempt to move sticky clients
+   */
+  private record Leak(long time, boolean isConfirmed) {}
+
   private static final class Watched {
-    final ServiceTraffic traffic;
+    final ServiceName service;
+    volatile ServiceTraffic traffic;
+    volatile boolean hasCookie;
+
+    /** The outliers that have received requests during their ejection. */
+    final Map<Instance, Leak> leaks = new ConcurrentHashMap<>();
 
     volatile List<Backend.Server> desired = List.of();
 
@@ -58,8 +79,9 @@ final class RequestSampler {
     /** Whether the requests of a server without a counter are known to be recent. */
     boolean startsAtZero;
 
-    Watched(ServiceTraffic traffic) {
-      this.traffic = traffic;
+    Watched(ServiceName service, boolean isSticky) {
+      this.service = service;
+      this.traffic = new ServiceTraffic(service.toString(), isSticky);
     }
 
     /** Returns the instances that would get requests without any ejection, by endpoint. */
@@ -90,15 +112,51 @@ final class RequestSampler {
     return backends.values().stream().map(watched -> watched.traffic).toList();
   }
 
+  List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    for (Watched watched : backends.values()) {
+      problems.addAll(watched.traffic.problems());
+      List<String> nodes =
+          watched.leaks.entrySet().stream()
+              .filter(leak -> leak.getValue().isConfirmed())
+              .map(leak -> leak.getKey().node())
+              .distinct()
+              .sorted()
+              .toList();
+      if (!nodes.isEmpty()) {
+        problems.add(
+            Problem.warning(
+                    ProblemCode.EJECTION_INEFFECTIVE,
+                    "%s on %s still gets requests although it is ejected"
+                        .formatted(watched.service, Names.of(nodes)))
+                .because("HAProxy keeps sticky clients there")
+                .fix(
+                    "remove option persist, on-marked-down, agent-check and track from HAProxy's"
+                        + " defaults, and name their file in head or check")
+                .naming(watched.service.toString()));
+      }
+    }
+    return problems;
+  }
+
+  /** Returns whether a backend has clients that the weight 0 does not move. */
+  boolean hasStickyClients(String backend) {
+    Watched watched = backends.get(backend);
+    return watched != null && (watched.hasCookie || !watched.leaks.isEmpty());
+  }
+
+  private boolean balancesBySource(ServiceName service) {
+    return settings.balance(service) == Balance.SOURCE;
+  }
+
   /** Sets the backends to watch, and returns them with the weight 0 for each ejected server. */
   List<Backend> withEjections(List<Backend> desired) {
     Map<String, Watched> next = new LinkedHashMap<>();
     List<Backend> result = new ArrayList<>(desired.size());
     for (Backend backend : desired) {
       Watched watched = backends.get(backend.name());
-      boolean isSticky = settings.balance(backend.service()) == Balance.SOURCE;
-      if (watched == null || watched.traffic.isSticky() != isSticky) {
-        watched = new Watched(new ServiceTraffic(backend.service().toString(), isSticky));
+      if (watched == null) {
+        watched = new Watched(backend.service(), balancesBySource(backend.service()));
       }
       watched.desired = backend.servers();
       // This runs on the path of a failover. Without a verdict, the next poll is early enough.
@@ -134,9 +192,11 @@ final class RequestSampler {
       List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
       Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
+      needsUpdate |= findLeaks(watched, wanted, rows, now);
       suspects.addAll(watched.traffic.record(samples(watched, wanted, rows), isEjecting, now));
       Set<Instance> ejected = watched.traffic.ejected();
       needsUpdate |= !ejected.equals(before) || hasWrongWeight(ejected, wanted, rows);
+      forgetLeaks(watched, now);
       again = watched.traffic.isTrialStarting(now) ? TRIAL_INTERVAL : again;
       lines += rows.size();
     }
@@ -175,12 +235,18 @@ final class RequestSampler {
     backends.forEach(
         (name, watched) -> {
           ServerStatistics total = byName.get(name);
+          watched.hasCookie = total == null ? watched.hasCookie : total.hasCookie();
+          boolean isSticky = watched.hasCookie || balancesBySource(watched.service);
+          if (watched.traffic.isSticky() != isSticky) {
+            watched.traffic = new ServiceTraffic(watched.service.toString(), isSticky);
+          }
           boolean isUnused = total != null && total.count(Counter.ATTEMPTS) == 0;
           watched.startsAtZero |= isUnused;
           boolean isInUse =
               total != null && (total.open() > 0 || (!isUnused && !total.equals(watched.backend)));
           if (isInUse
               || watched.traffic.hasVerdict()
+              || !watched.leaks.isEmpty()
               || watched.servers.values().stream().anyMatch(RequestCounter::needsReading)) {
             active.put(name, watched);
           }
@@ -217,7 +283,7 @@ final class RequestSampler {
       next.put(row.name(), counter);
       Sample sample = isKnown ? counter.next(row) : counter.skip(row);
       Instance instance = wanted.get(row.endpoint());
-      if (instance != null && row.isUp()) {
+      if (instance != null && row.isUsable()) {
         samples.put(instance, sample);
       }
     }
@@ -226,12 +292,49 @@ final class RequestSampler {
     return samples;
   }
 
+  /**
+   * Records the servers that got requests although they were ejected at this reading and the
+   * previous one. Returns whether one of them is not marked down.
+   */
+  private static boolean findLeaks(
+      Watched watched, Map<String, Instance> wanted, List<ServerStatistics> rows, long now) {
+    Set<Instance> ejected = watched.traffic.ejected();
+    boolean needsUpdate = false;
+    for (ServerStatistics row : rows) {
+      Instance instance = wanted.get(row.endpoint());
+      RequestCounter counter = watched.servers.get(row.name());
+      if (instance == null || counter == null || !ejected.contains(instance)) {
+        continue;
+      }
+      ServerStatistics last = counter.last();
+      if (last != null
+          && last.weight() == 0
+          && row.weight() == 0
+          && last.isMarkedDown() == row.isMarkedDown()
+          && counter.started(row) > 0) {
+        watched.leaks.put(instance, new Leak(now, watched.leaks.containsKey(instance)));
+        needsUpdate |= !row.isMarkedDown();
+      }
+    }
+    return needsUpdate;
+  }
+
+  /** An unconfirmed leak does not expire, because its server must stay marked down. */
+  private static void forgetLeaks(Watched watched, long now) {
+    if (!watched.leaks.isEmpty()) {
+      watched.leaks.keySet().retainAll(watched.traffic.impaired(now));
+      watched.leaks.replaceAll(
+          (instance, leak) ->
+              new Leak(leak.time(), leak.isConfirmed() && now - leak.time() < IDLE_NANOS));
+    }
+  }
+
   /** A reload restores the weights in the file, and an update may have failed. */
   private static boolean hasWrongWeight(
       Set<Instance> ejected, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     for (ServerStatistics row : rows) {
       Instance instance = wanted.get(row.endpoint());
-      if (instance != null && row.isUp() && ejected.contains(instance) != (row.weight() == 0)) {
+      if (instance != null && row.isUsable() && ejected.contains(instance) != (row.weight() == 0)) {
         return true;
       }
     }

@@ -63,6 +63,11 @@ record RunningServer(
     return hasCheck() && (check & CHECK_ENABLED) != 0;
   }
 
+  /** Returns whether {@link UpdatePlan} has stopped the server to move its sticky clients. */
+  boolean isMarkedDown() {
+    return stopped && weight == 0 && !isChecked() && !isMaint();
+  }
+
   /** Returns {@code BACKEND/SERVER}, the server's name in runtime commands. */
   String path() {
     return backend + "/" + name;

@@ -112,7 +112,7 @@ final class RuntimeResponses {
     for (Row row : rows(answer)) {
       RunningServer server = row.server();
       Backend.Server inFile = wanted.get(server.backend() + ' ' + server.endpoint());
-      if (inFile == null) {
+      if (inFile == null || server.isMarkedDown()) {
         continue;
       }
       // Skip servers that are out of rotation with weight 0, which serf-handler controls. Also skip

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param endpoint the address and port in the format of {@link RunningServer#endpoint}
  * @param isUp whether the server is neither down, in maintenance nor drained by force
+ * @param isMarkedDown see {@link RunningServer#isMarkedDown}
+ * @param hasCookie whether a cookie keeps clients at their servers
  * @param open the number of attempts that are in progress
  */
 record ServerStatistics(
@@ -25,6 +27,8 @@ record ServerStatistics(
     String endpoint,
     boolean isHttp,
     boolean isUp,
+    boolean isMarkedDown,
+    boolean hasCookie,
     long weight,
     long open,
     Map<Counter, Long> counters) {
@@ -59,6 +63,11 @@ record ServerStatistics(
     }
   }
 
+  /** Returns whether nothing but an ejection or its weight keeps requests from the server. */
+  boolean isUsable() {
+    return isUp || isMarkedDown;
+  }
+
   long count(Counter counter) {
     return counters.getOrDefault(counter, 0L);
   }
@@ -68,7 +77,7 @@ record ServerStatistics(
    * instance, and to that instance's current period in rotation.
    */
   boolean continues(ServerStatistics earlier) {
-    return earlier.isUp ? endpoint.equals(earlier.endpoint) : earlier.open == 0;
+    return earlier.isUsable() ? endpoint.equals(earlier.endpoint) : earlier.open == 0;
   }
 
   /** Parses the responses to one or more commands. Unknown backends have no rows. */
@@ -108,6 +117,10 @@ record ServerStatistics(
         endpoint(row.apply("addr")),
         row.apply("mode").equals("http"),
         status.startsWith("UP") || status.equals("no check"),
+        status.startsWith("DOWN")
+            && sum(row, "uweight") == 0
+            && row.apply("check_status").isEmpty(),
+        !row.apply("cookie").isEmpty(),
         sum(row, "uweight"),
         sum(row, "scur"),
         Collections.unmodifiableMap(counters));

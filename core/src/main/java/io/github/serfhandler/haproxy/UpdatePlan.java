@@ -24,6 +24,10 @@ import java.util.stream.Collectors;
  * file. A server in maintenance or drain with any other weight is controlled by an operator and is
  * left alone. An interrupted plan never leaves a state that looks like an operator's, and never
  * sends traffic to an unwanted address.
+ *
+ * <p>Sticky clients ignore both the weight and a drain. In their backends, an ejected or draining
+ * server is therefore also marked down, with its check disabled. Unlike maintenance, this leaves
+ * the administrative state to the operator.
  */
 final class UpdatePlan {
   /** The commands to run now, in order (management guide, 9.3). */
@@ -38,19 +42,25 @@ final class UpdatePlan {
   /** The servers that are waiting for their connections to finish. */
   final Set<RunningServer> draining = new HashSet<>();
 
-  /** The normal weight of each ejected server, by {@link RunningServer#key}. */
-  final Map<String, Integer> ejected = new HashMap<>();
+  /** The commands that end the ejection of each ejected server, by {@link RunningServer#key}. */
+  final Map<String, List<String>> ejected = new HashMap<>();
 
   private final Predicate<RunningServer> mayFinish;
+  private final Predicate<String> isSticky;
   private int missing;
 
   /**
    * Computes the plan. Servers in other backends are left alone.
    *
    * @param mayFinish tests whether an unwanted server is drained and not disabled immediately
+   * @param isSticky tests whether servers are marked down in the backend with the given name
    */
   UpdatePlan(
-      List<Backend> desired, List<RunningServer> actual, Predicate<RunningServer> mayFinish) {
+      List<Backend> desired,
+      List<RunningServer> actual,
+      Predicate<RunningServer> mayFinish,
+      Predicate<String> isSticky) {
+    this.isSticky = isSticky;
     this.mayFinish = mayFinish;
     Map<String, List<RunningServer>> byBackend =
         actual.stream().collect(Collectors.groupingBy(RunningServer::backend));
@@ -107,6 +117,10 @@ final class UpdatePlan {
         setWeight(server, 0);
         set(server, "state drain");
       }
+      boolean isDrainedByOperator = server.isDrain() && server.weight() > 0;
+      if (!filled && !isDrainedByOperator && isSticky.test(server.backend())) {
+        markDown(server);
+      }
     }
   }
 
@@ -133,18 +147,40 @@ final class UpdatePlan {
     if (wanted.checked() && !server.hasCheck()) {
       missing++;
     }
-    setCheck(server, wanted);
-    if (!wanted.checked() && server.stopped() && !server.isMaint()) {
-      // The server's last check marked it down, and no further check will run.
-      set(server, "health up");
+    int normalWeight = wanted.instance().source().weight();
+    boolean isEjected = wanted.weight() == 0 && normalWeight > 0;
+    boolean movesClients = isEjected && isSticky.test(server.backend());
+    if (!movesClients) {
+      setCheck(server, wanted.checked());
+      // No check would mark the server up, or only after several seconds.
+      if (server.isMarkedDown() || (!wanted.checked() && server.stopped() && !server.isMaint())) {
+        set(server, "health up");
+      }
     }
     if (server.isOutOfRotation()) {
       set(server, "state ready");
     }
     setWeight(server, wanted.weight());
-    int normalWeight = wanted.instance().source().weight();
-    if (wanted.weight() == 0 && normalWeight > 0) {
-      ejected.put(server.key(), normalWeight);
+    if (movesClients) {
+      markDown(server);
+    }
+    if (isEjected) {
+      List<String> undo = new ArrayList<>(List.of(command(server, "weight " + normalWeight)));
+      if (movesClients) {
+        undo.add(command(server, "health up"));
+        if (wanted.checked() && server.hasCheck()) {
+          undo.add("enable health " + server.path());
+        }
+      }
+      ejected.put(server.key(), undo);
+    }
+  }
+
+  /** A server that fails its check is down already, and keeps that check. */
+  private void markDown(RunningServer server) {
+    if (!server.stopped() || server.isMaint()) {
+      setCheck(server, /* isChecked= */ false);
+      set(server, "health down");
     }
   }
 
@@ -182,9 +218,9 @@ final class UpdatePlan {
     return false;
   }
 
-  private void setCheck(RunningServer server, Backend.Server wanted) {
-    if (server.hasCheck() && server.isChecked() != wanted.checked()) {
-      commands.add((wanted.checked() ? "enable" : "disable") + " health " + server.path());
+  private void setCheck(RunningServer server, boolean isChecked) {
+    if (server.hasCheck() && server.isChecked() != isChecked) {
+      commands.add((isChecked ? "enable" : "disable") + " health " + server.path());
     }
   }
 
@@ -195,6 +231,10 @@ final class UpdatePlan {
   }
 
   private void set(RunningServer server, String value) {
-    commands.add("set server " + server.path() + " " + value);
+    commands.add(command(server, value));
+  }
+
+  private static String command(RunningServer server, String value) {
+    return "set server " + server.path() + " " + value;
   }
 }

@@ -62,6 +62,7 @@ public final class ChangeRecorder {
       EnumSet.of(
           ProblemCode.INSTANCE_UNREACHABLE,
           ProblemCode.INSTANCE_OUTLIER,
+          ProblemCode.EJECTION_INEFFECTIVE,
           ProblemCode.MULTIPLE_ACTIVE);
 
   private final History history;

@@ -147,7 +147,8 @@ public enum ProblemCode {
   CONFIG_ONLY_EPHEMERAL(132, Kind.CONFIG),
   SIGNATURE_UNTRUSTED(134, Kind.CONFIG),
   TRUSTED_KEY_INVALID(135, Kind.MACHINE),
-  VALUES_NOT_ERASED(136, Kind.CONFIG);
+  VALUES_NOT_ERASED(136, Kind.CONFIG),
+  EJECTION_INEFFECTIVE(138, Kind.SERVICE);
 
   private final int number;
   private final Kind kind;
@@ -182,6 +183,7 @@ public enum ProblemCode {
    */
   public boolean isIndependentOfRotation() {
     return isOfRequests()
+        || this == EJECTION_INEFFECTIVE
         || this == FAILED_AFTER_CHANGE
         || this == CHECK_UNSTABLE
         || this == MULTIPLE_ACTIVE;

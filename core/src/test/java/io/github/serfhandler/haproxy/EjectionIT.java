@@ -4,34 +4,54 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
+import io.github.serfhandler.util.MetricSink;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends requests through a real HAProxy to three servers. The updater's clock is manual. */
 class EjectionIT {
   private static final int PER_SECOND = 12;
+
+  private static final String COOKIE =
+      "cookie SERVER insert indirect nocache dynamic\n dynamic-cookie-key test\n";
+
+  /** HAProxy accepts these lines only in a backend, so a test adds them to the generated file. */
+  private static final String TABLE = "stick-table type string size 100\n stick on hdr(Client)\n";
 
   @TempDir private Path dir;
   private final int port = FreePort.find();
@@ -42,6 +62,11 @@ class EjectionIT {
   private final ExecutorService clients = Executors.newCachedThreadPool();
   private final Set<String> suspects = new HashSet<>();
   private HaproxySettings.Mode mode = HaproxySettings.Mode.HTTP;
+  private Balance balance = Balance.ROUNDROBIN;
+  private String backendLines = "";
+  private final Map<Integer, String> cookies = new ConcurrentHashMap<>();
+  private final HttpClient browser =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private HaproxyUpdater updater;
   private HaproxyProcess haproxy;
   private RuntimeSocket socket;
@@ -56,10 +81,12 @@ class EjectionIT {
             .socket(dir.resolve("s"))
             .head(head)
             .mode(mode)
+            .balance(balance)
             .binds(List.of(Bind.parse("shop/web=127.0.0.1:" + port, Optional.empty())))
             .build()
             .at(dir.resolve("cfg"));
-    Files.writeString(dir.resolve("cfg"), HaproxySnapshots.render(settings, snapshot(servers)));
+    Files.writeString(
+        dir.resolve("cfg"), HaproxySnapshots.render(settings, snapshot(servers)) + backendLines);
     haproxy = HaproxyProcess.start(dir.resolve("cfg"), dir);
     socket = new RuntimeSocket(dir.resolve("s"), Duration.ofMinutes(1));
     updater =
@@ -71,7 +98,11 @@ class EjectionIT {
                 Optional.of(new UserDefaults(settings.head(), List.of())),
                 /* isEjectionAllowed= */ true));
     update(servers);
-    assertThat(requestsToFaulty(3)).isEqualTo(PER_SECOND);
+    poll();
+    int share = requestsToFaulty(3);
+    if (balance == Balance.ROUNDROBIN) {
+      assertThat(share).isEqualTo(PER_SECOND);
+    }
   }
 
   private void startAndEject() throws Exception {
@@ -117,8 +148,61 @@ class EjectionIT {
     return count;
   }
 
+  /**
+   * Sends a request with the client's cookie over a kept-alive connection, and returns the server.
+   */
+  private String browse(int client, String path) throws Exception {
+    HttpResponse<String> response =
+        browser.send(
+            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                // Nagle's algorithm would delay each body by 40 ms.
+                .method("HEAD", HttpRequest.BodyPublishers.noBody())
+                .header("Client", String.valueOf(client))
+                .header("Cookie", cookies.getOrDefault(client, "new=1"))
+                .build(),
+            HttpResponse.BodyHandlers.ofString());
+    response
+        .headers()
+        .firstValue("Set-Cookie")
+        .ifPresent(cookie -> cookies.put(client, cookie.split(";", -1)[0]));
+    return response.headers().firstValue("Server").orElseThrow();
+  }
+
+  /** Like {@link #requestsToFaulty}, with sticky clients. Client 0 begins at the faulty server. */
+  private int stickyRequestsToFaulty(int seconds) throws Exception {
+    int count = 0;
+    for (int second = 0; second < seconds; second++) {
+      for (int client = 0; client < PER_SECOND; client++) {
+        count += browse(client, "/").equals(faulty.host()) ? 1 : 0;
+      }
+      poll();
+    }
+    return count;
+  }
+
+  /** Returns a request that runs at the faulty server until the test releases it. */
+  private Future<String> startSticky(String defaults) throws Exception {
+    start(defaults, UnaryOperator.identity());
+    assertThat(stickyRequestsToFaulty(3)).isEqualTo(PER_SECOND);
+    Future<String> running = clients.submit(() -> browse(0, "/slow"));
+    Awaitility.await().until(() -> faulty.blocked() == 1);
+    return running;
+  }
+
+  private void startAndEjectSticky(String defaults) throws Exception {
+    Future<String> running = startSticky(defaults);
+    faulty.respondWith(500);
+    assertThat(stickyRequestsToFaulty(7)).isPositive();
+    faulty.release();
+    assertThat(running.get()).as("the request from before the ejection").isEqualTo(faulty.host());
+  }
+
+  private RunningServer stateOfFaulty() throws Exception {
+    return RuntimeResponses.servers(socket.send("show servers state")).get(0);
+  }
+
   private List<ProblemCode> problems() {
-    return updater.traffic().get(0).problems().stream().map(Problem::code).toList();
+    return updater.problems().stream().map(Problem::code).toList();
   }
 
   private void set(TestWebServer server, String value) throws Exception {
@@ -230,6 +314,156 @@ class EjectionIT {
     assertThat(requestsToFaulty(1)).isZero();
     set(faulty, "state ready");
     assertThat(requestsToFaulty(1)).isPositive();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {COOKIE, TABLE, "http-reuse always"})
+  void movesStickyAndKeptAliveClientsAndRetriesWithNewOnes(String lines) throws Exception {
+    backendLines = lines.equals(TABLE) ? lines : "";
+    startAndEjectSticky(lines.equals(TABLE) ? "" : lines);
+    assertThat(stateOfFaulty().isMarkedDown()).isEqualTo(!lines.startsWith("http-reuse"));
+    update(servers);
+    assertThat(stickyRequestsToFaulty(5)).isZero();
+    assertThat(updater.update(snapshot(servers)).unreached()).isEmpty();
+    assertThat(Files.readString(dir.resolve("cfg.state"))).doesNotContain("shop_web");
+    assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
+    faulty.respondWith(200);
+    assertThat(requestsToFaulty(8)).isGreaterThan(PER_SECOND);
+    assertThat(problems()).isEmpty();
+    assertThat(stateOfFaulty().isChecked()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "option persist,''",
+    "'',force-persist if TRUE",
+    "default-server on-marked-down shutdown-sessions,''"
+  })
+  void reportsAnEjectionWithoutEffect(String defaults, String backend) throws Exception {
+    backendLines = backend + "\n";
+    startAndEjectSticky(COOKIE + defaults);
+    assertThat(stickyRequestsToFaulty(1)).isPositive();
+    assertThat(problems())
+        .containsExactly(ProblemCode.INSTANCE_OUTLIER, ProblemCode.EJECTION_INEFFECTIVE);
+    faulty.respondWith(200);
+    assertThat(stickyRequestsToFaulty(12)).isPositive();
+    assertThat(problems()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Balance.class)
+  void sendsNothingToAnEjectedServerWithAnyAlgorithm(Balance algorithm) throws Exception {
+    balance = algorithm;
+    start("option prefer-last-server", UnaryOperator.identity());
+    String used = browse(0, "/");
+    Backend backend = Backend.all(HaproxySettings.builder().build(), snapshot(servers)).get(0);
+    Set<Instance> ejected =
+        backend.servers().stream()
+            .map(Backend.Server::instance)
+            .filter(one -> one.node().equals(used))
+            .collect(Collectors.toSet());
+    List<RunningServer> actual = RuntimeResponses.servers(socket.send("show servers state"));
+    socket.run(
+        new UpdatePlan(List.of(backend.withoutWeight(ejected)), actual, one -> false, name -> false)
+            .commands);
+    for (int i = 0; i < PER_SECOND; i++) {
+      assertThat(browse(0, "/")).startsWith("127.").isNotEqualTo(used);
+    }
+  }
+
+  @Test
+  void doesNotEjectAServerForTheErrorsOfOneClientWithACookie() throws Exception {
+    start(COOKIE, UnaryOperator.identity());
+    for (int second = 0; second < 6; second++) {
+      assertThat(stickyRequestsToFaulty(1)).isEqualTo(PER_SECOND / 3);
+      for (int i = 0; i < 8; i++) {
+        assertThat(browse(0, "/error")).isEqualTo(faulty.host());
+      }
+    }
+    assertThat(problems()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"maint", "drain"})
+  void keepsTheStateThatAnOperatorGivesAServerThatIsMarkedDown(String state) throws Exception {
+    startAndEjectSticky(COOKIE);
+    set(faulty, "state " + state);
+    assertThat(requestsToFaulty(12)).isZero();
+    update(servers);
+    assertThat(requestsToFaulty(1)).isZero();
+    set(faulty, "state ready");
+    assertThat(requestsToFaulty(1)).isPositive();
+    assertThat(stateOfFaulty().isChecked()).isTrue();
+  }
+
+  @Test
+  void usesAServerThatIsMarkedDownIfItIsTheLastOne() throws Exception {
+    startAndEjectSticky(COOKIE);
+    update(List.of(faulty));
+    assertThat(stickyRequestsToFaulty(1)).isEqualTo(PER_SECOND);
+  }
+
+  @Test
+  void endsTheEjectionOfAKilledDaemon() throws Exception {
+    startAndEjectSticky(COOKIE);
+    updater = updater.at(dir.resolve("cfg"));
+    assertThat(updater.update(snapshot(servers)).unreached()).isEmpty();
+    assertThat(requestsToFaulty(1)).isPositive();
+    assertThat(stateOfFaulty().isChecked()).isTrue();
+  }
+
+  /** Unhealthy and drained instances, and those of another zone, are all down for the updater. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void movesStickyClientsFromAnInstanceThatIsDownOrDeregistered(boolean isDown) throws Exception {
+    Future<String> running = startSticky(COOKIE);
+    List<Member> members = new ArrayList<>();
+    snapshot(servers.subList(1, 3)).catalog().nodes().forEach(node -> members.add(node.member()));
+    members.add(
+        isDown
+            ? HaproxySnapshots.alive(
+                faulty.host(), faulty.host(), "svc=shop/web:" + faulty.port(), "down=shop/web")
+            : HaproxySnapshots.alive(faulty.host(), faulty.host()));
+    assertThat(updater.update(HaproxySnapshots.of(members)).needsReload()).isFalse();
+    assertThat(stickyRequestsToFaulty(1)).isZero();
+    faulty.release();
+    assertThat(running.get()).isEqualTo(faulty.host());
+    update(servers);
+    assertThat(requestsToFaulty(1)).isPositive();
+  }
+
+  /** With 60 requests, the new process has higher counters than the old one had. */
+  @ParameterizedTest
+  @ValueSource(ints = {3, 60})
+  void countsEachRequestAroundAReload(int requests) throws Exception {
+    start("", UnaryOperator.identity());
+    String process = RuntimeResponses.process(socket.send("show info"));
+    assertThat(haproxy.reload()).isTrue();
+    Awaitility.await()
+        .until(
+            () -> ProcessHandle.of(Long.parseLong(process.substring("Pid: ".length()))).isEmpty());
+    for (int i = 0; i < requests; i++) {
+      assertThat(TestWebServer.get(port, "/")).startsWith("127.");
+    }
+    poll();
+    Map<String, Long> metrics = new HashMap<>();
+    updater
+        .traffic()
+        .get(0)
+        .collect(
+            "cfg",
+            new MetricSink() {
+              @Override
+              public void gauge(String name, String help, double value, String... labels) {}
+
+              @Override
+              public void counter(String name, String help, long value, String... labels) {
+                metrics.put(name, value);
+              }
+            });
+    assertThat(metrics)
+        .containsEntry("serf_handler_haproxy_requests_total", 3L * PER_SECOND + requests)
+        .containsEntry("serf_handler_haproxy_requests_failed_total", 0L);
   }
 
   @Test

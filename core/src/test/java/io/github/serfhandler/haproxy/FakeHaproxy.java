@@ -58,6 +58,7 @@ final class FakeHaproxy {
           case "set server weight" ->
               with(s, s.admin(), Integer.parseInt(value), s.check(), s.stopped());
           case "set server health up" -> with(s, s.admin(), s.weight(), s.check(), s.isMaint());
+          case "set server health down" -> with(s, s.admin(), s.weight(), s.check(), true);
           case "set server state ready" ->
               with(s, bits, s.weight(), s.check(), s.stopped() && !s.isMaint());
           case "set server state drain" ->

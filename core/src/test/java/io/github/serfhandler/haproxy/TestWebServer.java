@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A web server that returns its address and port. Requests for /slow wait until the test releases
- * them.
+ * them, and those for /error get the status 500.
  */
 final class TestWebServer implements AutoCloseable {
   private final HttpServer server;
@@ -100,8 +100,14 @@ final class TestWebServer implements AutoCloseable {
       }
     }
     byte[] body = host().getBytes(StandardCharsets.US_ASCII);
-    exchange.sendResponseHeaders(status, body.length);
-    exchange.getResponseBody().write(body);
+    int code = exchange.getRequestURI().getPath().equals("/error") ? 500 : status;
+    if (exchange.getRequestMethod().equals("HEAD")) {
+      exchange.getResponseHeaders().set("Server", host());
+      exchange.sendResponseHeaders(code, -1);
+    } else {
+      exchange.sendResponseHeaders(code, body.length);
+      exchange.getResponseBody().write(body);
+    }
     exchange.close();
   }
 

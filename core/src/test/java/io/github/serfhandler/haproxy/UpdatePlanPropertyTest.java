@@ -20,7 +20,8 @@ class UpdatePlanPropertyTest {
 
   /** Tests any state of HAProxy, any target state, and an interruption after any step. */
   @Property
-  void reachesTheWantedStateFromAnyState(@ForAll long seed, @ForAll boolean cut) {
+  void reachesTheWantedStateFromAnyState(
+      @ForAll long seed, @ForAll boolean cut, @ForAll boolean isSticky) {
     Random random = new Random(seed);
     FakeHaproxy haproxy = haproxy(random);
     Backend wanted = wanted(random);
@@ -33,7 +34,7 @@ class UpdatePlanPropertyTest {
     UpdatePlan plan;
     boolean complete;
     do {
-      plan = new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish);
+      plan = new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish, name -> isSticky);
       List<String> steps = plan.commands;
       int end = cut && random.nextBoolean() ? random.nextInt(steps.size() + 1) : steps.size();
       for (String step : steps.subList(0, end)) {
@@ -67,10 +68,13 @@ class UpdatePlanPropertyTest {
     }
     // A drained server may have finished by now, so that its slot is free for a missing server.
     for (int i = 0; i < 3; i++) {
-      plan = new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish);
+      plan = new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish, name -> isSticky);
       plan.commands.forEach(haproxy::take);
     }
-    assertThat(new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish).commands).isEmpty();
+    assertThat(
+            new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish, name -> isSticky)
+                .commands)
+        .isEmpty();
   }
 
   /** Switches between the servers of three zones, of which only the first has a slot at first. */
@@ -91,7 +95,7 @@ class UpdatePlanPropertyTest {
       Backend wanted = new Backend(new ServiceName("shop", "web"), Optional.empty(), true, servers);
       UpdatePlan plan;
       do {
-        plan = new UpdatePlan(List.of(wanted), haproxy.servers(), server -> true);
+        plan = new UpdatePlan(List.of(wanted), haproxy.servers(), server -> true, name -> false);
         for (String command : plan.commands) {
           haproxy.take(command);
           assertThat(haproxy.inUse()).as("after " + command).isNotEmpty();
