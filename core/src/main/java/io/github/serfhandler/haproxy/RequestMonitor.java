@@ -90,12 +90,10 @@ public final class RequestMonitor {
   private void logChanges(Path file, HaproxyUpdater updater) {
     Set<String> before = logged.getOrDefault(file, Set.of());
     Set<String> current = new HashSet<>();
-    for (ServiceTraffic service : updater.traffic()) {
-      for (Problem problem : service.problems()) {
-        current.add(problem.text());
-        if (!before.contains(problem.text())) {
-          log.log(Level.WARNING, problem.toString());
-        }
+    for (Problem problem : updater.problems()) {
+      current.add(problem.text());
+      if (!before.contains(problem.text())) {
+        log.log(Level.WARNING, problem.toString());
       }
     }
     before.stream()
@@ -108,9 +106,9 @@ public final class RequestMonitor {
     return updaters.values().stream().flatMap(updater -> updater.traffic().stream());
   }
 
-  /** Returns the outliers and the services whose requests mostly fail. */
+  /** Returns the outliers, the failing services and the ejections that have no effect. */
   public List<Problem> problems() {
-    return services().flatMap(service -> service.problems().stream()).toList();
+    return updaters.values().stream().flatMap(updater -> updater.problems().stream()).toList();
   }
 
   private synchronized void updateEjections() {
