@@ -77,21 +77,6 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     return new RetainedSections(file, "\n    setenv " + VARIABLE, List.of("backend", "listen"));
   }
 
-  /** Returns the backends in the current file plus those of new services, sorted by name. */
-  static List<Backend> all(HaproxySettings settings, Snapshot snapshot) {
-    return all(
-        settings,
-        snapshot,
-        services -> {
-          for (ServiceName name :
-              settings.file().map(file -> written(file).names()).orElse(Set.of())) {
-            if (settings.has(name)) {
-              services.putIfAbsent(name, List.of());
-            }
-          }
-        });
-  }
-
   /**
    * Returns the backends for the next version of the file, sorted by name.
    *

@@ -111,6 +111,7 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   private boolean hasPolled;
   private final Optional<UserDefaults> defaults;
+  private final WrittenBackends written;
   private final LostServers lost;
   private final RequestSampler requests;
   private final EjectedServers ejected;
@@ -167,6 +168,7 @@ public final class HaproxyUpdater implements LiveUpdate {
             .socket()
             .orElseThrow(() -> new IllegalArgumentException("HAProxy has no socket; set one"));
     this.settings = settings;
+    this.written = new WrittenBackends(settings);
     this.timeout = timeout;
     this.socket = new RuntimeSocket(path, timeout);
     this.nanoTime = nanoTime;
@@ -268,7 +270,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       throws LiveUpdateException, InterruptedException {
     Snapshot snapshot = Objects.requireNonNullElse(latest, given);
     applied = snapshot;
-    List<Backend> desired = requests.withEjections(Backend.all(settings, snapshot));
+    List<Backend> desired = requests.withEjections(Backend.all(settings, snapshot, written::addTo));
     Set<String> done = new LinkedHashSet<>();
     String state;
     List<RunningServer> actual;
@@ -311,6 +313,8 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   @Override
   public Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
+    written.read();
+    settings.stateFile().ifPresent(DiskAccess::check);
     if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
       String unused = save("1\n"); // HAProxy warns if the state file is missing.
     }
@@ -521,6 +525,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     if (settings.file().isEmpty()) {
       return false;
     }
+    DiskAccess.check(settings.file().get());
     try (Stream<String> lines = Files.lines(settings.file().get(), StandardCharsets.ISO_8859_1)) {
       return lines.anyMatch(line::equals);
     } catch (IOException | UncheckedIOException e) {

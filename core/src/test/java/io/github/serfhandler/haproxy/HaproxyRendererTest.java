@@ -229,7 +229,7 @@ class HaproxyRendererTest {
           HaproxySnapshots.alive(
               "web" + number, "10.0.0." + number, "svc=shop/web:80", "shop.web.check=" + check));
     }
-    return Backend.all(ONE, HaproxySnapshots.of(members)).get(0).path();
+    return Backend.all(ONE, HaproxySnapshots.of(members), kept -> {}).get(0).path();
   }
 
   @Test

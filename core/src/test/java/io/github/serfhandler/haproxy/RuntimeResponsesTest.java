@@ -80,7 +80,7 @@ class RuntimeResponsesTest {
             // Server d:80 has its checks disabled.
             + "4 shop_web d:80 10.0.0.4 0 0 100 100 7 80 2\n"
             + "4 shop_web gone:80 10.0.0.9 0 0 100 100 7 80 6\n\n";
-    List<Backend> desired = Backend.all(HaproxySettings.builder().build(), snapshot);
+    List<Backend> desired = Backend.all(HaproxySettings.builder().build(), snapshot, kept -> {});
     assertThat(RuntimeResponses.stateToKeep(answer, desired))
         .isEqualTo(
             columns
