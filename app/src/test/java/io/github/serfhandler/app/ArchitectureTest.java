@@ -13,8 +13,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
@@ -24,8 +28,14 @@ import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.handler.LocalNode;
+import io.github.serfhandler.haproxy.HaproxyUpdater;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.util.DiskAccess;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Checks the dependencies between packages, in all modules. */
@@ -109,6 +119,9 @@ class ArchitectureTest {
               targetOwner(type(LegacyReasons.class))
                   .and(not(target(nameMatching("code|remedySeparator|commandStart")))));
 
+  private static final String FILE_OPERATIONS =
+      "java\\.nio\\.file\\.Files|java\\.nio\\.channels\\.FileChannel|java\\.io\\.(RandomAccess)?File.*";
+
   /**
    * On the path of a failover, only the classes that keep state in files use the JDK's file
    * operations. All others would need the package {@code files}, in which {@code DiskAccess} checks
@@ -131,9 +144,7 @@ class ArchitectureTest {
           .haveNameNotMatching(".*\\.(DrainFile|SavedReports|RecordFiles|SerfKey|MemberPorts)")
           .should()
           .accessTargetWhere(
-              targetOwner(
-                      nameMatching(
-                          "java\\.nio\\.file\\.Files|java\\.nio\\.channels\\.FileChannel|java\\.io\\.(RandomAccess)?File.*"))
+              targetOwner(nameMatching(FILE_OPERATIONS))
                   .and(
                       not(
                           describe(
@@ -143,6 +154,53 @@ class ArchitectureTest {
                                       .getOrigin()
                                       .getName()
                                       .matches("hasReadableRegistrations|isCurrentFor")))));
+
+  /** These packages read files, so each method that does must let {@code DiskAccess} check it. */
+  @ArchTest
+  static final ArchRule LOAD_BALANCERS_TOUCH_NO_FILE_UNCHECKED =
+      noClasses()
+          .that()
+          .resideInAnyPackage(packages("haproxy", "render"))
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "a file is touched without DiskAccess",
+                  (JavaAccess<?> access) ->
+                      touchesFile(access)
+                          && access.getOrigin().getAccessesFromSelf().stream()
+                              .noneMatch(
+                                  call -> call.getTargetOwner().isEquivalentTo(DiskAccess.class))));
+
+  /**
+   * Follows all direct calls from a failover, an ejection, and the methods that hold their lock.
+   */
+  @ArchTest
+  static void theFailoverOfHaproxyReachesNoFile(JavaClasses classes) {
+    Deque<JavaCodeUnit> pending = new ArrayDeque<>(classes.get(HaproxyUpdater.class).getMethods());
+    pending.removeIf(
+        method ->
+            !method.getModifiers().contains(JavaModifier.SYNCHRONIZED)
+                && !method.getName().matches("updateInMemory|pollRequests"));
+    assertThat(pending).isNotEmpty();
+    Set<JavaCodeUnit> seen = new HashSet<>(pending);
+    while (!pending.isEmpty()) {
+      for (JavaAccess<?> access : pending.remove().getAccessesFromSelf()) {
+        assertThat(touchesFile(access)).as(access.getDescription()).isFalse();
+        if (access.getTargetOwner().getName().startsWith(ROOT)
+            && access.getTarget().resolveMember().orElse(null) instanceof JavaCodeUnit next
+            && seen.add(next)) {
+          pending.add(next);
+        }
+      }
+    }
+  }
+
+  /** {@code RuntimeSocket} examines only the socket that a failed connection has just looked up. */
+  private static boolean touchesFile(JavaAccess<?> access) {
+    return access.getTargetOwner().getName().matches(FILE_OPERATIONS)
+        && !(access.getOriginOwner().getSimpleName().equals("RuntimeSocket")
+            && access.getName().matches("notExists|isWritable"));
+  }
 
   /** The client is a standalone library. */
   @ArchTest

@@ -3,6 +3,7 @@ package io.github.serfhandler.haproxy;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.File;
 import java.io.IOException;
@@ -41,6 +42,7 @@ record UserDefaults(Optional<Path> head, List<String> check) {
     List<String> lines = new ArrayList<>();
     try {
       for (Path file : files()) {
+        DiskAccess.check(file);
         lines.addAll(Files.readAllLines(file, ISO_8859_1));
       }
     } catch (IOException e) {
@@ -60,11 +62,13 @@ record UserDefaults(Optional<Path> head, List<String> check) {
     for (int i = 1; i < words.size() && !words.get(i).contains(Program.FILE); i++) {
       if (words.get(i - 1).equals("-f")) {
         File file = new File(words.get(i));
+        DiskAccess.check(file.toPath());
         File[] entries = file.listFiles((directory, name) -> name.matches("[^.].*\\.cfg"));
         Stream<File> loaded = entries == null ? Stream.of(file) : Stream.of(entries).sorted();
         loaded.map(File::toPath).forEach(files::add);
       }
     }
+    head.ifPresent(DiskAccess::check);
     head.filter(Files::isRegularFile).ifPresent(files::add);
     return files;
   }

@@ -1,6 +1,7 @@
 package io.github.serfhandler.render;
 
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -153,6 +154,7 @@ public final class RetainedSections {
   }
 
   private String read() {
+    DiskAccess.check(file);
     if (!Files.isRegularFile(file)) {
       return "";
     }
