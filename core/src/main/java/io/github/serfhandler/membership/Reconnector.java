@@ -8,6 +8,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.memberlist.SerfPing;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
@@ -23,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A member that was removed while it was cut off can return as "leaving", and would stay so,
  * because it never heard of its removal. This class repeats the removal, which the member refutes.
+ *
+ * <p>Serf broadcasts both a join and a removal, so each needs the permission of the {@link
+ * GossipBudget}.
  */
 public final class Reconnector implements SnapshotListener, AutoCloseable {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
@@ -46,9 +50,6 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
 
   /** The time before a member is tried again, although its port is open. */
   private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
-
-  /** While gossip is overloaded, a node joins no more often than Serf itself does. */
-  private static final long OVERLOAD_NANOS = Duration.ofSeconds(30).toNanos();
 
   /** Longer than a member normally needs to leave. */
   private static final long LEAVE_NANOS = Duration.ofSeconds(4).toNanos();
@@ -58,7 +59,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
   private final Optional<Supplier<Keyring>> keyring;
-  private final BooleanSupplier isOverloaded;
+  private final GossipBudget budget;
   private final Logger log;
   private final WorkerThread worker = WorkerThread.shared();
 
@@ -69,7 +70,6 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   private final Map<String, Long> triedAt = new HashMap<>();
   private final Map<String, Long> leavingSince = new HashMap<>();
   private long due = System.nanoTime();
-  private long joinedAt = due - OVERLOAD_NANOS;
 
   /**
    * Creates a reconnector, whose task starts with the first snapshot.
@@ -82,12 +82,12 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
       Supplier<KnownNodes> known,
       Supplier<SerfClient> clients,
       Optional<Supplier<Keyring>> keyring,
-      BooleanSupplier isOverloaded,
+      GossipBudget budget,
       Logger log) {
     this.known = known;
     this.clients = clients;
     this.keyring = keyring;
-    this.isOverloaded = isOverloaded;
+    this.budget = budget;
     this.log = log;
   }
 
@@ -117,8 +117,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
     if (due - now <= 0) {
       due = now + INTERVAL_NANOS;
       triedAt.values().removeIf(time -> now - time > RETRY_NANOS);
-      boolean mayJoin = !isOverloaded.getAsBoolean() || now - joinedAt >= OVERLOAD_NANOS;
-      if (mayJoin && ThreadLocalRandom.current().nextInt(daemons(current)) == 0) {
+      if (ThreadLocalRandom.current().nextInt(daemons(current)) == 0) {
         worker.interruptibly(() -> round(now));
       }
     }
@@ -155,6 +154,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
     leavingSince.entrySet().stream()
         .filter(one -> now - one.getValue() >= LEAVE_NANOS)
         .limit(MAX_TRIED)
+        .takeWhile(one -> mayBroadcast())
         .forEach(
             one -> {
               one.setValue(now); // The refutation can be lost, like any other gossip.
@@ -170,7 +170,10 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
         && !SerfPing.overUdp(member, name, keyring.get().get().primary(), TIMEOUT)) {
       return false;
     }
-    joinedAt = System.nanoTime();
+    if (!mayBroadcast()) {
+      triedAt.remove(name);
+      return false;
+    }
     return send(
         name,
         client -> {
@@ -178,6 +181,10 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
           int unused = client.join(List.of(Addresses.text(member)), /* replay= */ true);
           log.log(Level.INFO, "reconnected to the member at " + Addresses.text(member));
         });
+  }
+
+  private boolean mayBroadcast() {
+    return budget.tryAcquire(Priority.PROMPT, 1) == 0;
   }
 
   private boolean send(String name, Consumer<SerfClient> command) {

@@ -61,7 +61,7 @@ class ChurnIT {
         }
       };
   private final Reconnector reconnector =
-      new Reconnector(known::get, this::client, Optional.of(() -> KEYS), () -> false, log);
+      new Reconnector(known::get, this::client, Optional.of(() -> KEYS), Budgets.unlimited(), log);
   private final EphemeralReaper reaper =
       new EphemeralReaper(
           memory, this::client, () -> KEYS, Budgets.unlimited(), Duration.ofSeconds(2), log);

@@ -69,7 +69,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
             context.state().cluster()::known,
             this::newClient,
             keyring.map(file -> file::current),
-            context.state().budget()::isOverloaded,
+            context.state().budget(),
             log);
     registry.lifecycle.add(Part.CLUSTER, reconnector::close);
     registry.listen(Stage.CLUSTER, reconnector);
