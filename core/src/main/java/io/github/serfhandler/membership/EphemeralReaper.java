@@ -16,6 +16,8 @@ import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.memberlist.SerfPing;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -51,6 +53,9 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
   /** How often a daemon looks for expired nodes within the delay, on average. */
   private static final int CHECKS_PER_DELAY = 60;
 
+  /** A witness that has just failed explains fewer consecutive failures than this. */
+  private static final int LASTING_FAILURES = 3;
+
   private final MemberSurvey.Memory memory;
   private final Supplier<SerfClient> clients;
   private final Supplier<Keyring> keyring;
@@ -61,6 +66,11 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
+
+  private volatile List<Problem> problems = List.of();
+
+  /** The number of consecutive failures. Confined to the worker thread. */
+  private int failures;
 
   /** Creates a reaper, whose task starts when an ephemeral node is known. */
   public EphemeralReaper(
@@ -96,8 +106,12 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
     long pause = ThreadLocalRandom.current().nextLong(2 * delay.toNanos() / CHECKS_PER_DELAY);
     Snapshot current = snapshot;
     // Serf's probes are late while it is still detecting a partition.
-    List<Node> due = current == null || budget.hasLateProbes() ? List.of() : expire(current);
-    if (current == null || due.isEmpty()) {
+    if (current == null || budget.hasLateProbes()) {
+      return pause;
+    }
+    List<Node> due = expire(current);
+    if (due.isEmpty()) {
+      clearFailures();
       return pause;
     }
     long wait = budget.tryAcquire(Priority.BACKGROUND, MESSAGES);
@@ -113,10 +127,33 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
           client.forceLeave(node.name(), /* prune= */ true);
         }
       }
+      clearFailures();
     } catch (IOException | SerfException e) {
-      log.log(Level.DEBUG, "cannot remove " + SafeText.quote(node.name()) + " yet: " + e);
+      failed(node, e);
     }
     return pause;
+  }
+
+  private void failed(Node node, Exception cause) {
+    Problem problem =
+        Problem.warning(ProblemCode.EPHEMERAL_NODE_FAILED, "cannot remove expired ephemeral nodes")
+            .because(
+                "the removal of " + SafeText.quote(node.name()) + " failed: " + cause.getMessage())
+            .fix(
+                "check that this node reaches its Serf agent and the members' gossip ports over TCP, or run: serf-handler remove --failed");
+    failures++;
+    log.log(failures == LASTING_FAILURES ? Level.WARNING : Level.DEBUG, problem.toString());
+    problems = failures >= LASTING_FAILURES ? List.of(problem) : List.of();
+  }
+
+  private void clearFailures() {
+    failures = 0;
+    problems = List.of();
+  }
+
+  /** Returns a warning while removals keep failing. Does not block. */
+  public List<Problem> problems() {
+    return problems;
   }
 
   /** Forgets the expired nodes that Serf does not list, and returns those that it still lists. */
@@ -161,9 +198,15 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
     // The local agent is last, because a successor may have joined since the snapshot.
     current.catalog().node(current.self()).map(Node::member).ifPresent(peers::add);
     for (Member peer : peers) {
-      if (RemoteMembers.read(NameClaim.gossipPort(peer), keys.decoded()).alive().stream()
-          .anyMatch(one -> one.name().equals(node.name()))) {
-        return false;
+      try {
+        if (RemoteMembers.read(NameClaim.gossipPort(peer), keys.decoded()).alive().stream()
+            .anyMatch(one -> one.name().equals(node.name()))) {
+          return false;
+        }
+      } catch (IOException e) {
+        throw new IOException(
+            "cannot read the member list of " + SafeText.quote(peer.name()) + ": " + e.getMessage(),
+            e);
       }
     }
     return true;

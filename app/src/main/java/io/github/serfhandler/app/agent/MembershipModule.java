@@ -71,6 +71,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
             log());
     registry.lifecycle.add(Part.CLUSTER, reaper::close);
     registry.listen(Stage.CLUSTER, reaper);
+    registry.report(context.timing().retryGrace(), reaper::problems);
   }
 
   private NamesakeFinder namesakeFinder(Registry registry) {
