@@ -7,12 +7,14 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -350,5 +352,31 @@ class RequestGateTest {
           return isUpdated(instance) ? 1 : 0;
         };
     assertThat(update().rollout().unrecovered()).hasSize(staysBroken ? 1 : 0);
+  }
+
+  @Test
+  void namesTheCurrentBatchFirstToALoadBalancerOfAnEarlierRelease() throws Exception {
+    start(40, 100);
+    List<RequestQuery> queries = new ArrayList<>();
+    host.legacyBalancer =
+        query -> {
+          queries.add(query);
+          return balancer.traffic.report(query, cluster.now);
+        };
+    List<Rollout.Batch> batches = update().rollout().batches();
+
+    Map<String, RequestQuery.UpdatedNode> last = queries.get(queries.size() - 1).nodes();
+    List<String> current = batches.get(batches.size() - 1).nodes();
+    assertThat(last)
+        .as("the nodes that fit")
+        .hasSizeLessThan(40)
+        .containsKeys(current.toArray(String[]::new));
+    last.forEach(
+        (name, node) ->
+            assertThat(node.phase())
+                .isEqualTo(
+                    current.contains(name)
+                        ? RequestQuery.Phase.CURRENT
+                        : RequestQuery.Phase.EARLIER));
   }
 }
