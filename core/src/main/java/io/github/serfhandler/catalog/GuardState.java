@@ -32,7 +32,9 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     /** The instance's node has left gracefully, perhaps to restart. */
     LEFT("left", "its node left the cluster, possibly because Serf is restarting"),
     /** The instance's node is alive, but its tags have stopped describing the instance. */
-    UNTAGGED("untagged", "the tags of its node disappeared, possibly only briefly");
+    UNTAGGED("untagged", "the tags of its node disappeared, possibly only briefly"),
+    /** The instance was retained until another machine was found at the address of its node. */
+    REASSIGNED("reassigned", "the address of its node now belongs to another node or cluster");
 
     private final String word;
     private final String reason;
@@ -64,7 +66,7 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
      * gracefully.
      */
     public boolean isOutOfSight() {
-      return this == FAILED || this == FORGOTTEN;
+      return this == FAILED || this == FORGOTTEN || this == REASSIGNED;
     }
 
     /** Returns a description of this cause for users. */
@@ -98,6 +100,16 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
 
     Loss with(Instance other) {
       return new Loss(product, service, other, cause, at, before, retained, down);
+    }
+
+    /** The result is also {@code down}, so that earlier releases do not retain it again either. */
+    Loss asReassigned() {
+      return new Loss(product, service, instance, Cause.REASSIGNED, at, before, false, true);
+    }
+
+    /** Returns whether the instance is retained, or was until its address was reassigned. */
+    boolean wasRetained() {
+      return retained || cause == Cause.REASSIGNED;
     }
 
     Loss asRetained() {

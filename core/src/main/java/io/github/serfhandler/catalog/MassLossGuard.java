@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,6 +158,21 @@ public final class MassLossGuard {
     state = new GuardState(current, pass.losses, pass.joins, pass.wave);
     added = pass.added;
     return current.retaining(pass.retained);
+  }
+
+  /**
+   * Stops retaining the instances of nodes whose addresses belong to other machines now, and
+   * returns the view of the last pass without them. They still count as lost, so that the other
+   * instances of their services stay retained.
+   */
+  public View endRetention(Set<String> nodes, View view) {
+    List<Loss> losses = new ArrayList<>(state.losses());
+    losses.replaceAll(
+        one -> one.retained() && nodes.contains(one.instance().node()) ? one.asReassigned() : one);
+    state = new GuardState(state.alive(), losses, state.joins(), state.wave());
+    Predicate<RetainedInstance> stays = one -> !nodes.contains(one.instance().node());
+    added = added.stream().filter(stays).toList();
+    return state.alive().retaining(view.retained().stream().filter(stays).toList());
   }
 
   /** Returns the state that the next pass needs. */
@@ -501,6 +517,10 @@ public final class MassLossGuard {
       Node node = catalog.node(instance.node()).orElse(null);
       if (instance.port() > 0 && used.contains(instance.endpoint())) {
         return Optional.empty();
+      } else if (last == Cause.REASSIGNED) {
+        return cause(instance, Cause.FAILED)
+            .filter(Cause::isOutOfSight)
+            .map(any -> Cause.REASSIGNED);
       } else if (node == null) {
         // A running Serf agent forgets a node one day after the node failed.
         return last == Cause.FAILED && !isAlone ? Optional.empty() : Optional.of(Cause.FORGOTTEN);
@@ -556,6 +576,7 @@ public final class MassLossGuard {
                     || (!isOneShot
                         && state.alive().has(loss.product(), loss.service(), loss.instance()));
             case LEFT, UNTAGGED -> evidence.isRestart();
+            case REASSIGNED -> false;
           };
       return isEvident && !loss.down() ? loss.asRetained() : loss;
     }
@@ -567,7 +588,7 @@ public final class MassLossGuard {
     private boolean isMassLoss(List<Loss> lost) {
       long count =
           lost.stream()
-              .filter(loss -> loss.cause().isOutOfSight() && (loss.retained() || isRecent(loss)))
+              .filter(loss -> loss.cause().isOutOfSight() && (loss.wasRetained() || isRecent(loss)))
               .count();
       return count >= settings.minimum();
     }
@@ -583,8 +604,8 @@ public final class MassLossGuard {
       Instant soon =
           switch (loss.cause()) {
             case LEFT, UNTAGGED -> isOneShot ? now : loss.at().plus(RESTART_GRACE);
-            case FAILED, FORGOTTEN -> {
-              if (!loss.retained()) {
+            case FAILED, FORGOTTEN, REASSIGNED -> {
+              if (!loss.wasRetained()) {
                 yield isRecent(loss) ? end : now;
               } else if (evidence.isPartition()) {
                 yield end;
