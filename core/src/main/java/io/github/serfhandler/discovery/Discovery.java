@@ -64,15 +64,32 @@ public final class Discovery {
    *     longer contain; null if this process announces no services
    * @param distances estimates round-trip times while a file uses them; null for no estimates
    * @param selector makes this node's own choice among the instances
+   * @param addresses ends the retention of nodes whose addresses were reassigned
    */
   public record Sources(
       UnaryOperator<Catalog> ofCatalog,
       UnaryOperator<Instance> ofLost,
       @Nullable Function<Node, List<ServiceRegistration>> missing,
       @Nullable NodeDistances distances,
-      Selector selector) {
+      Selector selector,
+      AddressCheck addresses) {
     public static final Sources NONE =
         new Sources(catalog -> catalog, lost -> lost, null, null, Selector.ALL);
+
+    /** Creates sources that check no addresses. */
+    public Sources(
+        UnaryOperator<Catalog> ofCatalog,
+        UnaryOperator<Instance> ofLost,
+        @Nullable Function<Node, List<ServiceRegistration>> missing,
+        @Nullable NodeDistances distances,
+        Selector selector) {
+      this(ofCatalog, ofLost, missing, distances, selector, AddressCheck.NONE);
+    }
+
+    /** Returns a copy with another check of addresses. */
+    public Sources with(AddressCheck check) {
+      return new Sources(ofCatalog, ofLost, missing, distances, selector, check);
+    }
   }
 
   /** Applies {@link Reachability} and the {@link ZonePreference} to the result of the guard. */
@@ -264,6 +281,9 @@ public final class Discovery {
     ProductSubscription subscription =
         selection.subscription(catalog, self, by.state().products(), lastProducts);
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
+    Set<String> reassigned =
+        sources.addresses().reassigned(self, catalog, by.state().losses(), isOnce);
+    view = reassigned.isEmpty() ? view : by.endRetention(reassigned, view);
     // The guard's state file does not store the data that applications registered.
     if (!view.retained().isEmpty()) {
       Map<List<?>, InstanceMetadata> recorded = recordedOnFailedNodes(catalog);

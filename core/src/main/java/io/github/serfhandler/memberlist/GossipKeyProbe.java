@@ -5,10 +5,12 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Finds Serf agents that reject the gossip encryption key of the local agent. It does not need the
@@ -24,6 +26,8 @@ public final class GossipKeyProbe {
   /** The first byte of an error response: compressMsg, encryptMsg or errMsg. */
   private static final Set<Integer> ERROR_TYPES = Set.of(9, 10, 13);
 
+  private static final int MAX_RESPONSE = 1024;
+
   private GossipKeyProbe() {}
 
   /**
@@ -35,27 +39,46 @@ public final class GossipKeyProbe {
    */
   public static Set<String> rejecting(
       InetSocketAddress local, Map<String, InetSocketAddress> others, Duration timeout) {
-    if (others.isEmpty()) {
-      return Set.of();
-    }
-    byte[] sample;
+    return others.isEmpty()
+        ? Set.of()
+        : sample(local)
+            .map(sample -> errors(others, name -> sample, timeout).keySet())
+            .orElse(Set.of());
+  }
+
+  /**
+   * Returns a message of an agent under its primary key; empty if the agent does not respond. The
+   * message is no secret, because the agent gives one to anyone.
+   */
+  public static Optional<byte[]> sample(InetSocketAddress agent) {
     try {
-      sample = MemberPorts.ping(local, new byte[0]);
+      return Optional.of(MemberPorts.ping(agent, new byte[0]));
     } catch (IOException e) {
-      return Set.of(); // For example, its advertised address is unreachable behind NAT.
+      return Optional.empty(); // For example, its advertised address is unreachable behind NAT.
     }
+  }
+
+  /** Returns whether the sender of a sample or an error encrypts its gossip. */
+  public static boolean isEncrypted(byte[] message) {
+    return message.length > 0 && message[0] == SerfMessage.ENCRYPTED;
+  }
+
+  /**
+   * Sends a sample to each agent, and returns the errors of those that cannot decrypt it. Each
+   * error is in turn a sample of its sender's key.
+   */
+  public static <K> Map<K, byte[]> errors(
+      Map<K, InetSocketAddress> agents, Function<K, byte[]> samples, Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
-    Map<String, Socket> connections = new HashMap<>();
+    Map<K, Socket> connections = new HashMap<>();
     // Send to all agents first, so that one that hangs does not hide the others.
-    others.forEach((name, address) -> connections.put(name, send(address, sample, end)));
-    Set<String> rejecting = new HashSet<>();
+    agents.forEach(
+        (name, address) -> connections.put(name, send(address, samples.apply(name), end)));
+    Map<K, byte[]> errors = new HashMap<>();
     connections.forEach(
-        (name, connection) -> {
-          if (receivesError(connection, end)) {
-            rejecting.add(name);
-          }
-        });
-    return rejecting;
+        (name, connection) ->
+            receiveError(connection, end).ifPresent(error -> errors.put(name, error)));
+    return errors;
   }
 
   private static Socket send(InetSocketAddress address, byte[] message, long end) {
@@ -69,12 +92,17 @@ public final class GossipKeyProbe {
     return connection;
   }
 
-  private static boolean receivesError(Socket connection, long end) {
+  private static Optional<byte[]> receiveError(Socket connection, long end) {
     try (connection) {
       connection.setSoTimeout(millisUntil(end));
-      return ERROR_TYPES.contains(connection.getInputStream().read());
+      // An agent sends its error in one packet.
+      byte[] response = new byte[MAX_RESPONSE];
+      int length = connection.getInputStream().read(response);
+      return length > 0 && ERROR_TYPES.contains((int) response[0])
+          ? Optional.of(Arrays.copyOf(response, length))
+          : Optional.empty();
     } catch (IOException e) {
-      return false;
+      return Optional.empty();
     }
   }
 

@@ -33,7 +33,7 @@ public final class SerfMessage {
   private static final int NO_BROADCAST = 2;
   private static final int PING = 0;
   private static final int USER_MESSAGE = 8;
-  private static final int ENCRYPTED = 10;
+  static final int ENCRYPTED = 10;
   private static final int ENCRYPTION_VERSION = 1;
   private static final int STREAM_HEADER = 5;
   private static final int NONCE = 12;

@@ -148,7 +148,8 @@ public enum ProblemCode {
   SIGNATURE_UNTRUSTED(134, Kind.CONFIG),
   TRUSTED_KEY_INVALID(135, Kind.MACHINE),
   VALUES_NOT_ERASED(136, Kind.CONFIG),
-  EJECTION_INEFFECTIVE(138, Kind.SERVICE);
+  EJECTION_INEFFECTIVE(138, Kind.SERVICE),
+  ADDRESS_REASSIGNED(139, Kind.NODE);
 
   private final int number;
   private final Kind kind;

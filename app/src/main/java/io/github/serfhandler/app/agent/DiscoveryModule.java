@@ -58,8 +58,10 @@ final class DiscoveryModule implements AgentModule {
             isAgent ? context.state().services()::missingIn : null,
             NodeDistances.forDaemon(client::coordinate, System::nanoTime),
             selection);
+    RetentionModule retention = registry.add(new RetentionModule(context, this::refresh));
     Discovery discovery =
-        Factories.discovery(settings, files, context.store(), sources, Context::warn);
+        Factories.discovery(
+            settings, files, context.store(), sources.with(retention), Context::warn);
     FollowSettings intervals = intervals(settings, files);
     GossipBudget budget = context.state().budget();
     Supplier<List<Member>> members =

@@ -7,7 +7,9 @@ import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.GuardState.Loss;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
@@ -27,6 +29,8 @@ import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.cluster.status.StatusQuery;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.discovery.GuardStateFile;
+import io.github.serfhandler.discovery.ReassignedAddresses;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
@@ -141,6 +145,9 @@ public record ClusterReport(
       if (!isDaemonRunning && before.self().equals(self)) {
         list.others("stopped", () -> List.of(ClusterStatus.silent(List.of(self))));
       }
+      if (!isDaemonRunning) {
+        own.addAll(endedRetentions(settings, members));
+      }
       list.foundElsewhere(status::found);
       list.others("found", () -> found);
       list.own("own", () -> own);
@@ -160,6 +167,19 @@ public record ClusterReport(
           status.rollouts(),
           uses);
     }
+  }
+
+  /** Reads from the guard's state which of the failed nodes have lost their addresses. */
+  private static List<Problem> endedRetentions(Settings settings, Catalog members) {
+    if (members.failed() == 0) {
+      return List.of();
+    }
+    GuardStateFile file =
+        new GuardStateFile(Factories.store(notice -> {}), settings.value(SettingsTable.CONF_DIR));
+    List<Loss> losses = new ArrayList<>(file.read(warning -> {}).losses());
+    losses.removeIf(
+        one -> members.node(one.instance().node()).filter(ClusterReport::isAlive).isPresent());
+    return ReassignedAddresses.problems(losses);
   }
 
   /**

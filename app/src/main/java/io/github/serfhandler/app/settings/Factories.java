@@ -20,10 +20,12 @@ import io.github.serfhandler.config.sync.PeerSecret;
 import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.config.validation.Rules;
+import io.github.serfhandler.discovery.AddressCheck;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.discovery.ReachabilityFile;
+import io.github.serfhandler.discovery.ReassignedAddresses;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -298,7 +300,8 @@ public final class Factories {
             null,
             distances,
             (guarded, losses, isMassLoss) -> guarded.select(reachability, zones));
-    return discovery(settings, files, store, sources, warnings);
+    AddressCheck addresses = new ReassignedAddresses(store, settings.value(SettingsTable.CONF_DIR));
+    return discovery(settings, files, store, sources.with(addresses), warnings);
   }
 
   /** Creates a discovery that writes the given files. */
