@@ -9,6 +9,7 @@ import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
+import io.github.serfhandler.haproxy.traffic.TrafficQuery;
 import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
 import java.nio.file.Files;
@@ -16,9 +17,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -378,5 +381,19 @@ class RequestGateTest {
                     current.contains(name)
                         ? RequestQuery.Phase.CURRENT
                         : RequestQuery.Phase.EARLIER));
+  }
+
+  @Test
+  void namesEveryNodeOfABatchThatNeedsSeveralQueries() throws Exception {
+    start(200, 100);
+    Set<String> named = new HashSet<>();
+    host.balancer =
+        query -> {
+          named.addAll(query.nodes());
+          return Optional.of(watches.report(query, List.of(balancer.traffic), cluster.now));
+        };
+    assertThat(update().rollout().batches())
+        .anyMatch(batch -> batch.nodes().size() > TrafficQuery.MAX_NODES);
+    assertThat(named).hasSize(200);
   }
 }
