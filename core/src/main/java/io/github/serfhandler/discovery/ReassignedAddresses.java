@@ -284,6 +284,6 @@ public final class ReassignedAddresses implements AddressCheck {
                     "the instances of " + Names.of(nodes) + " are no longer retained")
                 .because(
                     "the address belongs to another member, or to a cluster with another gossip key")
-                .fix("remove each machine that is gone: serf-handler remove NODE"));
+                .fix("if the machine is gone, replace it and remove its node"));
   }
 }

@@ -140,7 +140,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
             .because(
                 "the removal of " + SafeText.quote(node.name()) + " failed: " + cause.getMessage())
             .fix(
-                "check that this node reaches its Serf agent and the members' gossip ports over TCP, or run: serf-handler remove --failed");
+                "check that this node reaches its Serf agent and the members' gossip ports over TCP");
     failures++;
     log.log(failures == LASTING_FAILURES ? Level.WARNING : Level.DEBUG, problem.toString());
     problems = failures >= LASTING_FAILURES ? List.of(problem) : List.of();
