@@ -136,7 +136,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
 
   private void failed(Node node, Exception cause) {
     Problem problem =
-        Problem.warning(ProblemCode.EPHEMERAL_NODE_FAILED, "cannot remove expired ephemeral nodes")
+        Problem.warning(ProblemCode.REMOVAL_FAILED, "cannot remove expired ephemeral nodes")
             .because(
                 "the removal of " + SafeText.quote(node.name()) + " failed: " + cause.getMessage())
             .fix(

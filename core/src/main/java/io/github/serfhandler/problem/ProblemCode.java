@@ -149,7 +149,8 @@ public enum ProblemCode {
   TRUSTED_KEY_INVALID(135, Kind.MACHINE),
   VALUES_NOT_ERASED(136, Kind.CONFIG),
   EJECTION_INEFFECTIVE(138, Kind.SERVICE),
-  ADDRESS_REASSIGNED(139, Kind.NODE);
+  ADDRESS_REASSIGNED(139, Kind.NODE),
+  REMOVAL_FAILED(140, Kind.NODE);
 
   private final int number;
   private final Kind kind;

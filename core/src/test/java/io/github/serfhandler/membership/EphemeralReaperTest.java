@@ -62,7 +62,7 @@ class EphemeralReaperTest implements MemberSurvey.Memory {
 
     assertThat(List.of(attempts.take(), attempts.take(), attempts.take())).allMatch(List::isEmpty);
     Problem problem = attempts.take().get(0);
-    assertThat(problem.code()).isEqualTo(ProblemCode.EPHEMERAL_NODE_FAILED);
+    assertThat(problem.code()).isEqualTo(ProblemCode.REMOVAL_FAILED);
     assertThat(problem.isNote()).isFalse();
     assertThat(problem.reason()).contains("spot", "witness");
     assertThat(serf.requests()).isEmpty();
