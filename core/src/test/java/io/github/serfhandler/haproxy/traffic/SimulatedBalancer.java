@@ -4,12 +4,14 @@ import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.haproxy.Balance;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -18,13 +20,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * One backend of a round-robin load balancer with its clients, in virtual time. It takes samples at
- * the intervals of the real one.
+ * One backend of a load balancer with its clients, in virtual time. It takes samples at the
+ * intervals of the real one.
+ *
+ * <p>Without {@link #capacities}, the requests of a sample are spread evenly and in bulk. With
+ * them, each request is routed by {@link #balance}.
  */
 public final class SimulatedBalancer {
   private static final long SERVER_TIMEOUT = 50 * SECOND;
@@ -38,6 +44,12 @@ public final class SimulatedBalancer {
     final Deque<Long> delayed = new ArrayDeque<>();
     final Deque<Long> hanging = new ArrayDeque<>();
     int running;
+
+    // The requests of send() since the last sample.
+    int started;
+    int served;
+    int lost;
+
     long acceptedAt = -CHECK_TIME;
 
     Server(Instance instance) {
@@ -56,6 +68,21 @@ public final class SimulatedBalancer {
   }
 
   public ServiceTraffic traffic;
+
+  /** Called after each sample, with the instances in rotation, including the ejected ones. */
+  public BiConsumer<ServiceTraffic, List<Instance>> onStep = (judged, instances) -> {};
+
+  /** The capacity of each instance, which load balancers can share; empty for no limits. */
+  public List<SimulatedCapacity> capacities = List.of();
+
+  /** Call {@link #forget} after a change to or from {@code SOURCE}. */
+  public Balance balance = Balance.ROUNDROBIN;
+
+  /** Whether a client stays with its instance for as long as that instance gets requests. */
+  boolean hasCookies;
+
+  /** Whether {@link #traffic} receives the samples. */
+  boolean isSampled = true;
 
   /** The probability of an error, by the number of the instance. */
   public IntToDoubleFunction errors = instance -> 0;
@@ -100,6 +127,8 @@ public final class SimulatedBalancer {
   private List<Instance> routed = List.of();
   private Map<Instance, Integer> recent = new LinkedHashMap<>();
   private boolean hasLostCounters;
+  private final Map<Integer, Integer> cookies = new HashMap<>();
+  private List<Integer> targets = List.of();
   private double due;
   private int turn;
 
@@ -177,7 +206,7 @@ public final class SimulatedBalancer {
 
   /** Discards all counts and verdicts, as a restart of the daemon does. */
   public void forget() {
-    traffic = new ServiceTraffic(service, /* isSticky= */ false);
+    traffic = new ServiceTraffic(service, balance == Balance.SOURCE);
     hasLostCounters = true;
   }
 
@@ -188,14 +217,102 @@ public final class SimulatedBalancer {
   /** Takes all samples that are due up to the given time. */
   public void runTo(long end) {
     for (long step = interval(); now + step <= end; step = interval()) {
-      now += step;
       due += rate * step / SECOND;
-      sample(isPoisson ? poisson(rate * step / SECOND) : (int) due, (double) step / SECOND);
+      int requests = isPoisson ? poisson(rate * step / SECOND) : (int) due;
       due %= 1;
+      if (!capacities.isEmpty()) {
+        random.longs(requests, now, now + step).sorted().forEach(time -> send(time, turn));
+        requests = 0;
+      }
+      now += step;
+      sample(requests, (double) step / SECOND);
+      targets = List.of();
     }
   }
 
-  private long interval() {
+  /** Sends one request before the next sample, and returns whether it is going to succeed. */
+  boolean send(long time, int client) {
+    if (targets.isEmpty()) {
+      Set<Instance> ejected = traffic.ejected();
+      targets =
+          IntStream.range(0, servers.size())
+              .filter(i -> !outOfRotation.contains(i) && !ejected.contains(instance(i)))
+              .boxed()
+              .toList();
+    }
+    int target =
+        hasCookies
+            ? cookies.compute(
+                client,
+                (key, old) -> old != null && targets.contains(old) ? old : choose(time, client))
+            : choose(time, client);
+    Server server = servers.get(target);
+    SimulatedCapacity capacity = capacities.get(target);
+    sent++;
+    server.started++;
+    long wait =
+        random.nextDouble() < errors.applyAsDouble(target)
+            ? SimulatedCapacity.REJECTED
+            : random.nextDouble() < hangs.applyAsDouble(target)
+                ? Long.MAX_VALUE
+                : capacity.admit(time);
+    if (wait == SimulatedCapacity.REJECTED) {
+      server.lost++;
+      return false;
+    }
+    boolean isServed = wait <= capacity.timeout;
+    (isServed ? server.delayed : server.hanging).add(time + Math.min(wait, capacity.timeout));
+    return isServed;
+  }
+
+  private int choose(long time, int client) {
+    int size = targets.size();
+    turn++;
+    return switch (balance) {
+      case ROUNDROBIN -> targets.get(turn % size);
+      case FIRST -> targets.get(0);
+      case RANDOM ->
+          lessBusy(targets.get(random.nextInt(size)), targets.get(random.nextInt(size)), time);
+      case LEASTCONN -> {
+        int best = targets.get(turn % size);
+        for (int i = 1; i < size; i++) {
+          best = lessBusy(best, targets.get((turn + i) % size), time);
+        }
+        yield best;
+      }
+      case SOURCE -> {
+        SplittableRandom hash = new SplittableRandom(client);
+        int target = hash.nextInt(servers.size());
+        while (!targets.contains(target)) {
+          target = hash.nextInt(servers.size());
+        }
+        yield target;
+      }
+    };
+  }
+
+  private int lessBusy(int first, int second, long time) {
+    return openAt(servers.get(second), time) < openAt(servers.get(first), time) ? second : first;
+  }
+
+  private static int openAt(Server server, long time) {
+    server.served += expire(server.delayed, time);
+    server.lost += expire(server.hanging, time);
+    return server.open();
+  }
+
+  private Sample takeSent(Server server) {
+    int open = openAt(server, now);
+    Sample sample =
+        new Sample(new RequestCounts(server.served, server.lost, 0, 0), server.started, open);
+    failed += server.lost;
+    server.started = 0;
+    server.served = 0;
+    server.lost = 0;
+    return sample;
+  }
+
+  long interval() {
     return traffic.isTrialStarting(now) ? SECOND / 5 : SECOND;
   }
 
@@ -229,8 +346,9 @@ public final class SimulatedBalancer {
       hasLostCounters = false;
       samples.replaceAll((instance, one) -> new Sample(RequestCounts.NONE, one.open(), one.open()));
     }
-    if (turn > 0 || !isPoisson) { // A backend that was never used is not sampled.
+    if (isSampled && (turn > 0 || !isPoisson)) { // A backend that was never used is not sampled.
       traffic.record(samples, isEjecting, now).forEach(one -> suspects.add(one.node()));
+      onStep.accept(traffic, List.copyOf(samples.keySet()));
     }
   }
 
@@ -245,6 +363,9 @@ public final class SimulatedBalancer {
   private Sample serve(int instance, int requests, double seconds) {
     Server server = servers.get(instance);
     server.acceptedAt = now;
+    if (!capacities.isEmpty()) {
+      return takeSent(server);
+    }
     recent.merge(server.instance, requests, Integer::sum);
     int hung = some(requests, hangs.applyAsDouble(instance));
     server.hanging.addAll(Collections.nCopies(hung, now + SERVER_TIMEOUT));
@@ -252,10 +373,10 @@ public final class SimulatedBalancer {
     server.delayed.addAll(Collections.nCopies(slow, now + delaySeconds * SECOND));
     int ended =
         finish(server, requests - hung - slow, latency.applyAsDouble(instance) / seconds)
-            + expire(server.delayed);
+            + expire(server.delayed, now);
     int bad = binomial(ended, errors.applyAsDouble(instance));
     int rejected = some(ended - bad, rejections.applyAsDouble(instance));
-    int timeouts = expire(server.hanging);
+    int timeouts = expire(server.hanging, now);
     failed += bad + timeouts;
     return new Sample(
         new RequestCounts(ended - bad, bad + timeouts, 0, 0, rejected, 0), requests, server.open());
@@ -269,9 +390,9 @@ public final class SimulatedBalancer {
     return all - server.running;
   }
 
-  private int expire(Deque<Long> open) {
+  private static int expire(Deque<Long> open, long time) {
     int ended = 0;
-    for (; !open.isEmpty() && open.element() <= now; ended++) {
+    for (; !open.isEmpty() && open.element() <= time; ended++) {
       open.remove();
     }
     return ended;

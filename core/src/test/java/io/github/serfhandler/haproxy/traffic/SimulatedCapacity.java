@@ -1,0 +1,50 @@
+package io.github.serfhandler.haproxy.traffic;
+
+import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
+
+/** An application that serves a limited number of requests a second, in order. Not thread-safe. */
+public final class SimulatedCapacity {
+  /** What the application does with more requests than it can serve. */
+  public enum Excess {
+    /** It responds with 503 beyond a burst of five requests. */
+    SHED,
+    /** It queues requests for 3 s, and responds with 503 if the queue is full. */
+    SHORT_QUEUE,
+    /** It queues all requests, and skips those that have timed out. */
+    QUEUE,
+    /** It also works on requests that have timed out, so a lasting overload fails all requests. */
+    COLLAPSE
+  }
+
+  static final long REJECTED = -1;
+
+  /** The load balancer's timeout for a response, in nanoseconds. */
+  final long timeout;
+
+  private final long cost;
+  private final Excess excess;
+  private long busyUntil;
+
+  public SimulatedCapacity(double rate, Excess excess, int timeoutSeconds) {
+    this.cost = (long) (SECOND / rate);
+    this.excess = excess;
+    this.timeout = timeoutSeconds * SECOND;
+  }
+
+  /** Returns the nanoseconds until the response to a request, or {@link #REJECTED}. */
+  long admit(long time) {
+    long wait = Math.max(0, busyUntil - time) + cost;
+    long limit =
+        switch (excess) {
+          case SHED -> 5 * cost;
+          case SHORT_QUEUE -> 3 * SECOND;
+          case QUEUE -> timeout;
+          case COLLAPSE -> 2 * timeout;
+        };
+    if (wait > limit) {
+      return limit < timeout ? REJECTED : wait;
+    }
+    busyUntil = time + wait;
+    return excess == Excess.SHED ? cost : wait;
+  }
+}
