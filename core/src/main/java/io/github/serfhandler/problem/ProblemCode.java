@@ -145,6 +145,7 @@ public enum ProblemCode {
   FAILED_AFTER_CHANGE(130, Kind.SERVICE),
   ROLLOUT_UNVERIFIED(131, Kind.CONFIG),
   CONFIG_ONLY_EPHEMERAL(132, Kind.CONFIG),
+  SERVICE_OVERLOADED(133, Kind.SERVICE),
   SIGNATURE_UNTRUSTED(134, Kind.CONFIG),
   TRUSTED_KEY_INVALID(135, Kind.MACHINE),
   VALUES_NOT_ERASED(136, Kind.CONFIG),
@@ -193,7 +194,7 @@ public enum ProblemCode {
 
   /** Returns whether a load balancer reports the problem because requests fail. */
   public boolean isOfRequests() {
-    return this == INSTANCE_OUTLIER || this == REQUESTS_FAILING;
+    return this == INSTANCE_OUTLIER || this == REQUESTS_FAILING || this == SERVICE_OVERLOADED;
   }
 
   /** Returns the kind of the problems that are created with this code. */

@@ -39,13 +39,19 @@ final class InstanceTraffic {
   /** Whether the load balancer would use the instance if it were not an outlier. */
   boolean isUsable;
 
+  /** Whether the instance is ejected, or would be if it were not on trial. */
+  boolean isChosen;
+
   boolean isEjected;
+
+  /** Whether the instance is an outlier that stays in rotation because the service backs off. */
+  boolean isSpared;
 
   /** Whether the instance responds to nothing, and more requests wait for it than for its peers. */
   boolean isHanging;
 
-  /** Until when the instance is remembered as a cause of its service's failure. */
-  long failingUntil;
+  /** Runs while the instance is remembered as a cause of its service's failure or overload. */
+  final HoldDown impairment = new HoldDown();
 
   /** Why the instance is an outlier; null if it is not one. */
   @Nullable Evidence evidence;
@@ -72,7 +78,6 @@ final class InstanceTraffic {
   InstanceTraffic(Instance instance, long now) {
     this.instance = instance;
     seenAt = now;
-    failingUntil = now;
     lastVerdictAt = now;
     quietSince = now;
   }
@@ -125,7 +130,9 @@ final class InstanceTraffic {
     }
   }
 
-  private void clear() {
+  void clear() {
+    isChosen = false;
+    isSpared = false;
     evidence = null;
     isOnTrial = false;
     isEjected = false;
@@ -139,6 +146,11 @@ final class InstanceTraffic {
   Observation observeAll(long now) {
     return new Observation(
         seconds -> last(seconds, usableAt, now), waiting, instance.source().weight());
+  }
+
+  /** Returns the requests of the sample that has just been recorded. */
+  RequestCounts latest(long now) {
+    return history.between(now - 1, now);
   }
 
   RequestCounts last(int seconds, long now) {
@@ -163,6 +175,11 @@ final class InstanceTraffic {
   /** Returns whether the instance is an outlier that should get no requests now. */
   boolean awaitsTrial() {
     return isOutlier() && !isOnTrial;
+  }
+
+  /** Returns whether the instance has been in use for long enough to have had requests. */
+  boolean isSettled(long now) {
+    return now - admittedAt >= MIN_TRIAL_NANOS;
   }
 
   boolean isTrialStarting(long now) {

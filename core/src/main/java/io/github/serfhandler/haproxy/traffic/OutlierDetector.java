@@ -58,8 +58,8 @@ final class OutlierDetector {
     }
   }
 
-  /** The counts that show an instance to be an outlier. */
-  record Evidence(FailureRate own, FailureRate peers) {}
+  /** The counts that show an instance to be an outlier, and the length of their window. */
+  record Evidence(FailureRate own, FailureRate peers, int seconds) {}
 
   private OutlierDetector() {}
 
@@ -74,7 +74,9 @@ final class OutlierDetector {
     for (int window : WINDOWS) {
       Evidence found =
           new Evidence(
-              rate.apply(own.last.apply(window)), peers.last.apply(window).withUnanswered());
+              rate.apply(own.last.apply(window)),
+              peers.last.apply(window).withUnanswered(),
+              window);
       boolean servesOtherClients =
           isSticky
               && 2 * found.own.succeeded() * peers.weight >= found.peers.succeeded() * own.weight;

@@ -170,7 +170,9 @@ public record RequestReport(
             && (past.failed() == 0 || evidence.own().evidenceAbove(past) >= STRONG);
     if (one.lastVerdictAt - node.warmAt(now) > 0
         && one.history.between(node.warmAt(now), now).withUnanswered().failed() > 0) {
-      return isNew ? State.OUTLIER : State.NORMAL;
+      // Peers that were idle may still turn out to fail alike.
+      State found = evidence.peers().isEmpty() ? State.SUSPECT : State.OUTLIER;
+      return isNew ? found : State.NORMAL;
     } else if (!one.awaitsTrial()
         && one.last(OutlierDetector.LONGEST_WINDOW, now).succeeded() >= MIN_SUCCESSES) {
       return State.NORMAL;

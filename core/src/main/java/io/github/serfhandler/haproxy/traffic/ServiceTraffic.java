@@ -25,13 +25,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Judges the requests that one load balancer sends to one service, and chooses the instances to
  * eject. Thread-safe; no method blocks.
  *
  * <p>At most half of the usable instances are ejected, which is one of three and none of one. If
- * peers leave rotation, outliers return as far as this limit requires.
+ * peers leave rotation, outliers return as far as this limit requires. {@link EjectionGuard} undoes
+ * an ejection that makes more requests fail.
  *
  * <p>The service as a whole is failing once more than half of its recent requests have failed, and
  * until that share falls below a third. Unanswered requests count as failed if no request has
@@ -46,9 +48,16 @@ public final class ServiceTraffic {
   /** How long the history of an instance is kept while it is out of rotation. */
   private static final long ABSENT_NANOS = 300 * SECOND;
 
+  /** Bridges the moments in which an overloaded instance passes a trial. */
+  private static final long OVERLOAD_REPORT_NANOS = 15 * SECOND;
+
   private final String service;
   private final boolean isSticky;
   private final Map<Instance, InstanceTraffic> instances = new LinkedHashMap<>();
+  private final EjectionGuard guard = new EjectionGuard();
+  private @Nullable Problem overload;
+  private long overloadedAt;
+  private long sampledAt;
   private boolean mayEject;
   private FailureRate failing = FailureRate.NONE;
   private FailureRate total = FailureRate.NONE;
@@ -83,14 +92,38 @@ public final class ServiceTraffic {
           total = total.plus(sample.ended().forClients());
         });
     instances.values().removeIf(one -> now - one.seenAt > ABSENT_NANOS);
+    sampledAt = now;
+    List<InstanceTraffic> used = used();
+    guard.check(used, sum(used, one -> one.observeAll(now)), now);
     findOutliers(now);
     chooseEjected();
     judgeService(now);
-    return select(
-            one -> one.isHanging || (one.isUsable && one.last(1, now).completed().share() >= 0.5))
-        .stream()
-        .map(one -> one.instance)
-        .toList();
+    judgeOverload(now);
+    return suspects(now);
+  }
+
+  /**
+   * A failed check removes capacity as an ejection does. An instance that still serves requests is
+   * therefore no suspect during an overload, or if its peers fail alike.
+   */
+  private List<Instance> suspects(long now) {
+    Observation all = sum(used(), one -> one.observe(now));
+    List<Instance> suspects = new ArrayList<>(0);
+    for (InstanceTraffic one : select(one -> one.isUsable && !one.isSpared)) {
+      FailureRate own = one.last(1, now).completed();
+      if (one.isHanging
+          || own.share() == 1
+          || (own.share() >= 0.5
+              && overload == null
+              && own.isFarAbove(all.last().apply(1).completed().minus(own)))) {
+        suspects.add(one.instance);
+      }
+    }
+    return suspects;
+  }
+
+  private List<InstanceTraffic> used() {
+    return select(one -> one.isUsable && !one.isEjected);
   }
 
   /** Returns all outliers to rotation until the next call of {@link #record}. */
@@ -151,10 +184,39 @@ public final class ServiceTraffic {
 
   /** Ejects the worst outliers. One that is on trial keeps its place. */
   private void chooseEjected() {
-    int room = mayEject ? select(one -> one.isUsable).size() / 2 : 0;
-    for (InstanceTraffic one : outliers()) {
-      one.isEjected = room-- > 0 && one.awaitsTrial();
+    List<InstanceTraffic> outliers = outliers();
+    if (outliers.isEmpty()) {
+      return;
     }
+    int room = room();
+    List<InstanceTraffic> peers = select(one -> one.isUsable && !one.isOutlier());
+    Observation used = sum(used(), one -> one.observeAll(sampledAt));
+    for (InstanceTraffic one : outliers) {
+      one.isChosen = room > 0 && guard.permits(one, used, peers, sampledAt);
+      one.isSpared = room > 0 && !one.isChosen;
+      one.isEjected = one.isChosen && one.awaitsTrial();
+      room -= one.isChosen ? 1 : 0;
+    }
+  }
+
+  private void judgeOverload(long now) {
+    List<InstanceTraffic> spared = select(one -> one.isSpared);
+    String found = guard.overload().orElse(null);
+    if (found != null && !spared.isEmpty()) {
+      spared.forEach(one -> one.impairment.start(now));
+      overloadedAt = now;
+      overload =
+          Problem.warning(ProblemCode.SERVICE_OVERLOADED, service + " is overloaded")
+              .because(found + ", so HAProxy keeps using " + nodes(spared))
+              .fix("add instances, or see the application's log and weight on " + nodes(spared))
+              .naming(service);
+    } else if (now - overloadedAt > OVERLOAD_REPORT_NANOS) {
+      overload = null;
+    }
+  }
+
+  private static String nodes(List<InstanceTraffic> some) {
+    return Names.of(some.stream().map(one -> one.instance.node()).distinct().sorted().toList());
   }
 
   /** Returns the outliers, worst first. */
@@ -166,7 +228,7 @@ public final class ServiceTraffic {
   }
 
   private void judgeService(long now) {
-    List<InstanceTraffic> used = select(one -> one.isUsable && !one.isEjected);
+    List<InstanceTraffic> used = used();
     Observation all = sum(used, one -> one.observeAll(now));
     int window =
         OutlierDetector.WINDOWS.stream()
@@ -187,12 +249,34 @@ public final class ServiceTraffic {
                 && IntStream.range(0, 3)
                     .allMatch(i -> failures.apply(all.third(window, i)).share() > 0.5)
             : 3 * rate.failed() > rate.total();
+    boolean wasFailing = !failing.isEmpty();
     failing = isFailing ? rate : FailureRate.NONE;
     for (InstanceTraffic one : used) {
       if (isFailing && failures.apply(one.last(window, now)).share() > 0.5) {
-        one.failingUntil = now + LONGEST_WINDOW * SECOND;
+        one.impairment.start(now);
+        if (failures.apply(one.last(window, now)).equals(rate)) {
+          tryIdlePeers(one, new Evidence(rate, FailureRate.NONE, window), now);
+          failing = one.isEjected && !wasFailing ? FailureRate.NONE : failing;
+        }
       }
     }
+  }
+
+  /**
+   * If one instance gets all requests, as with "balance first", only an ejection can compare it.
+   */
+  private void tryIdlePeers(InstanceTraffic target, Evidence evidence, long now) {
+    boolean hasIdlePeer =
+        used().stream().anyMatch(one -> !one.equals(target) && one.isSettled(now));
+    boolean hasRoom = outliers().size() < room();
+    if (hasIdlePeer && hasRoom && !isSticky && !target.isOutlier() && guard.mayTryIdlePeers(now)) {
+      target.markOutlier(evidence, now);
+      chooseEjected();
+    }
+  }
+
+  private int room() {
+    return mayEject ? select(one -> one.isUsable).size() / 2 : 0;
   }
 
   /**
@@ -225,18 +309,21 @@ public final class ServiceTraffic {
   }
 
   /**
-   * Returns the outliers, and the instances that have made the service fail within the last minute.
-   * That is long enough to compare the latter with peers from other zones.
+   * Returns the outliers, and the instances that have recently made the service fail or have been
+   * overloaded. A failover to other zones relieves the latter, so a {@link HoldDown} keeps it from
+   * flapping.
    */
   public synchronized List<Instance> impaired(long now) {
-    return select(one -> one.isOutlier() || one.failingUntil - now > 0).stream()
+    return select(one -> one.isOutlier() || one.impairment.isActive(now)).stream()
         .map(one -> one.instance)
         .toList();
   }
 
   /** Returns whether a verdict is in force, so that samples are needed even without requests. */
   public synchronized boolean hasVerdict() {
-    return !failing.isEmpty() || !select(one -> one.isOutlier() || one.isHanging).isEmpty();
+    return !failing.isEmpty()
+        || overload != null
+        || !select(one -> one.isOutlier() || one.isHanging).isEmpty();
   }
 
   /** Returns whether a trial has just begun, so that frequent samples would limit its damage. */
@@ -282,7 +369,7 @@ public final class ServiceTraffic {
         now);
   }
 
-  /** Returns one problem for all outliers, and one if the service as a whole is failing. */
+  /** Returns one problem for all outliers, and one each if the service is failing or overloaded. */
   public synchronized List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(0);
     if (!failing.isEmpty()) {
@@ -293,6 +380,10 @@ public final class ServiceTraffic {
               .naming(service));
     }
     List<InstanceTraffic> outliers = outliers();
+    outliers.removeIf(one -> one.isSpared);
+    if (overload != null) {
+      problems.add(overload);
+    }
     if (!outliers.isEmpty()) {
       problems.add(outlierProblem(outliers));
     }
@@ -300,11 +391,10 @@ public final class ServiceTraffic {
   }
 
   private Problem outlierProblem(List<InstanceTraffic> outliers) {
-    String nodes =
-        Names.of(outliers.stream().map(one -> one.instance.node()).distinct().sorted().toList());
+    String nodes = nodes(outliers);
     InstanceTraffic worst = outliers.get(0);
     Evidence evidence = Objects.requireNonNull(worst.evidence);
-    int room = select(one -> one.isUsable).size() / 2;
+    int room = room();
     String action =
         !mayEject
             ? "ejection is off"
@@ -320,7 +410,7 @@ public final class ServiceTraffic {
                     evidence.own(),
                     worst.instance.node(),
                     worst.instance.port(),
-                    evidence.peers(),
+                    evidence.peers().isEmpty() ? "no requests yet" : evidence.peers(),
                     action))
         .fix("see the application's log on " + nodes)
         .naming(service);

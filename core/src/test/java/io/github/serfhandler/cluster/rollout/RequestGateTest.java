@@ -10,8 +10,10 @@ import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.haproxy.traffic.TrafficQuery;
+import io.github.serfhandler.haproxy.traffic.SimulatedCapacity;
 import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -126,6 +128,29 @@ class RequestGateTest {
     balancer.delaySeconds = 50;
     balancer.delays = instance -> isUpdated(instance) ? 1 : 0;
     assertRolledBackAtTheCanary(update());
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {0.3, 0.5})
+  void rollsBackABadValueWhoseEjectionIsUndone(double errors) throws Exception {
+    start(2, 60);
+    balancer.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.SHED, 36, 36);
+    pass(Duration.ofMinutes(1));
+    balancer.errors = instance -> isUpdated(instance) ? errors : 0;
+    assertRolledBackAtTheCanary(update());
+    assertThat(balancer.problems()).contains(ProblemCode.SERVICE_OVERLOADED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"22, 36", "36, 22"})
+  void publishesAGoodValueWhileEjectionsAreUndone(int first, int second) throws Exception {
+    for (int delay = 30; delay < 75; delay += 3) {
+      start(2, 20);
+      balancer.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.SHED, first, second);
+      balancer.rate = 60;
+      pass(Duration.ofSeconds(120 + delay));
+      assertThat(update().rollout().failure()).as("after %d s", delay).isEmpty();
+    }
   }
 
   @Test

@@ -87,6 +87,22 @@ public record LoadScenario(
         List.copyOf(faults));
   }
 
+  /** Returns this scenario with only its first fault, and with capacity for any of its peaks. */
+  LoadScenario withSpareCapacity() {
+    return new LoadScenario(
+        seed,
+        capacities.stream().map(it -> 30 * it).toList(),
+        excess,
+        timeout,
+        balance,
+        hasCookies,
+        balancers,
+        rate,
+        sharedErrors,
+        peaks,
+        faults.stream().limit(1).toList());
+  }
+
   private static <T> T pick(SplittableRandom random, List<T> values) {
     return values.get(random.nextInt(values.size()));
   }

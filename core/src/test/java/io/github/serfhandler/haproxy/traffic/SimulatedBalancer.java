@@ -38,6 +38,9 @@ public final class SimulatedBalancer {
   /** The time until the load balancer's own check notices a closed port. */
   private static final long CHECK_TIME = 2 * SECOND;
 
+  /** How long a client keeps its cookie. */
+  private static final int SESSION_SECONDS = 60;
+
   /** An instance and its requests in flight. The queues hold the times at which requests end. */
   private static final class Server {
     final Instance instance;
@@ -127,7 +130,7 @@ public final class SimulatedBalancer {
   private List<Instance> routed = List.of();
   private Map<Instance, Integer> recent = new LinkedHashMap<>();
   private boolean hasLostCounters;
-  private final Map<Integer, Integer> cookies = new HashMap<>();
+  private final Map<Long, Integer> cookies = new HashMap<>();
   private List<Integer> targets = List.of();
   private double due;
   private int turn;
@@ -240,22 +243,27 @@ public final class SimulatedBalancer {
               .boxed()
               .toList();
     }
+    // Each request draws equally often, so that an ejection does not change the luck of later ones.
+    SplittableRandom luck = random.split();
+
+    long session = 1000L * client + (time / SECOND + client) / SESSION_SECONDS;
+    double chance = luck.nextDouble();
     int target =
         hasCookies
             ? cookies.compute(
-                client,
-                (key, old) -> old != null && targets.contains(old) ? old : choose(time, client))
-            : choose(time, client);
+                session,
+                (key, old) ->
+                    old != null && targets.contains(old) ? old : choose(time, client, luck))
+            : choose(time, client, luck);
+
     Server server = servers.get(target);
     SimulatedCapacity capacity = capacities.get(target);
     sent++;
     server.started++;
     long wait =
-        random.nextDouble() < errors.applyAsDouble(target)
+        chance < errors.applyAsDouble(target)
             ? SimulatedCapacity.REJECTED
-            : random.nextDouble() < hangs.applyAsDouble(target)
-                ? Long.MAX_VALUE
-                : capacity.admit(time);
+            : 1 - chance <= hangs.applyAsDouble(target) ? Long.MAX_VALUE : capacity.admit(time);
     if (wait == SimulatedCapacity.REJECTED) {
       server.lost++;
       return false;
@@ -265,14 +273,14 @@ public final class SimulatedBalancer {
     return isServed;
   }
 
-  private int choose(long time, int client) {
+  private int choose(long time, int client, SplittableRandom luck) {
     int size = targets.size();
     turn++;
     return switch (balance) {
       case ROUNDROBIN -> targets.get(turn % size);
       case FIRST -> targets.get(0);
       case RANDOM ->
-          lessBusy(targets.get(random.nextInt(size)), targets.get(random.nextInt(size)), time);
+          lessBusy(targets.get(luck.nextInt(size)), targets.get(luck.nextInt(size)), time);
       case LEASTCONN -> {
         int best = targets.get(turn % size);
         for (int i = 1; i < size; i++) {

@@ -2,6 +2,9 @@ package io.github.serfhandler.haproxy.traffic;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
+import java.util.List;
+import java.util.stream.IntStream;
+
 /** An application that serves a limited number of requests a second, in order. Not thread-safe. */
 public final class SimulatedCapacity {
   /** What the application does with more requests than it can serve. */
@@ -29,6 +32,11 @@ public final class SimulatedCapacity {
     this.cost = (long) (SECOND / rate);
     this.excess = excess;
     this.timeout = timeoutSeconds * SECOND;
+  }
+
+  /** Returns instances with the given requests a second, behind Debian's default timeout. */
+  public static List<SimulatedCapacity> of(Excess excess, int... rates) {
+    return IntStream.of(rates).mapToObj(rate -> new SimulatedCapacity(rate, excess, 50)).toList();
   }
 
   /** Returns the nanoseconds until the response to a request, or {@link #REJECTED}. */
