@@ -22,4 +22,9 @@ public enum Balance {
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }
+
+  /** Returns whether clients are spread over the instances, and each stays with its own. */
+  public boolean isSticky(boolean hasCookie) {
+    return this == SOURCE || (hasCookie && this != FIRST);
+  }
 }

@@ -145,10 +145,6 @@ final class RequestSampler {
     return watched != null && (watched.hasCookie || !watched.leaks.isEmpty());
   }
 
-  private boolean balancesBySource(ServiceName service) {
-    return settings.balance(service) == Balance.SOURCE;
-  }
-
   /** Sets the backends to watch, and returns them with the weight 0 for each ejected server. */
   List<Backend> withEjections(List<Backend> desired) {
     Map<String, Watched> next = new LinkedHashMap<>();
@@ -156,7 +152,8 @@ final class RequestSampler {
     for (Backend backend : desired) {
       Watched watched = backends.get(backend.name());
       if (watched == null) {
-        watched = new Watched(backend.service(), balancesBySource(backend.service()));
+        watched =
+            new Watched(backend.service(), settings.balance(backend.service()).isSticky(false));
       }
       watched.desired = backend.servers();
       // This runs on the path of a failover. Without a verdict, the next poll is early enough.
@@ -236,7 +233,7 @@ final class RequestSampler {
         (name, watched) -> {
           ServerStatistics total = byName.get(name);
           watched.hasCookie = total == null ? watched.hasCookie : total.hasCookie();
-          boolean isSticky = watched.hasCookie || balancesBySource(watched.service);
+          boolean isSticky = settings.balance(watched.service).isSticky(watched.hasCookie);
           if (watched.traffic.isSticky() != isSticky) {
             watched.traffic = new ServiceTraffic(watched.service.toString(), isSticky);
           }

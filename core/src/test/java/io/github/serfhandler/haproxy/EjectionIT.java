@@ -356,7 +356,8 @@ class EjectionIT {
     balance = algorithm;
     start("option prefer-last-server", UnaryOperator.identity());
     String used = browse(0, "/");
-    Backend backend = Backend.all(HaproxySettings.builder().build(), snapshot(servers), kept -> {}).get(0);
+    Backend backend =
+        Backend.all(HaproxySettings.builder().build(), snapshot(servers), kept -> {}).get(0);
     Set<Instance> ejected =
         backend.servers().stream()
             .map(Backend.Server::instance)

@@ -39,7 +39,7 @@ public final class SimulatedBalancer {
   private static final long CHECK_TIME = 2 * SECOND;
 
   /** How long a client keeps its cookie. */
-  private static final int SESSION_SECONDS = 60;
+  private static final int SESSION_SECONDS = Integer.getInteger("ss", 60);
 
   /** An instance and its requests in flight. The queues hold the times at which requests end. */
   private static final class Server {
@@ -209,7 +209,7 @@ public final class SimulatedBalancer {
 
   /** Discards all counts and verdicts, as a restart of the daemon does. */
   public void forget() {
-    traffic = new ServiceTraffic(service, balance == Balance.SOURCE);
+    traffic = new ServiceTraffic(service, balance.isSticky(hasCookies));
     hasLostCounters = true;
   }
 
