@@ -1,5 +1,6 @@
 package io.github.serfhandler.haproxy;
 
+import io.github.serfhandler.haproxy.traffic.Affinity;
 import java.util.Locale;
 
 /**
@@ -23,8 +24,12 @@ public enum Balance {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns whether clients are spread over the instances, and each stays with its own. */
-  public boolean isSticky(boolean hasCookie) {
-    return this == SOURCE || (hasCookie && this != FIRST);
+  /**
+   * Returns the affinity of a backend. With {@code first}, all clients share one instance anyway.
+   */
+  public Affinity affinity(boolean hasCookie) {
+    return hasCookie && this != FIRST
+        ? Affinity.COOKIE
+        : this == SOURCE ? Affinity.SOURCE : Affinity.NONE;
   }
 }

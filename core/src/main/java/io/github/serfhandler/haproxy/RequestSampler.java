@@ -5,6 +5,7 @@ import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.haproxy.ServerStatistics.Counter;
+import io.github.serfhandler.haproxy.traffic.Affinity;
 import io.github.serfhandler.haproxy.traffic.Sample;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import io.github.serfhandler.problem.Problem;
@@ -79,9 +80,9 @@ final class RequestSampler {
     /** Whether the requests of a server without a counter are known to be recent. */
     boolean startsAtZero;
 
-    Watched(ServiceName service, boolean isSticky) {
+    Watched(ServiceName service, Affinity affinity) {
       this.service = service;
-      this.traffic = new ServiceTraffic(service.toString(), isSticky);
+      this.traffic = new ServiceTraffic(service.toString(), affinity);
     }
 
     /** Returns the instances that would get requests without any ejection, by endpoint. */
@@ -153,7 +154,9 @@ final class RequestSampler {
       Watched watched = backends.get(backend.name());
       if (watched == null) {
         watched =
-            new Watched(backend.service(), settings.balance(backend.service()).isSticky(false));
+            new Watched(
+                backend.service(),
+                settings.balance(backend.service()).affinity(/* hasCookie= */ false));
       }
       watched.desired = backend.servers();
       // This runs on the path of a failover. Without a verdict, the next poll is early enough.
@@ -233,9 +236,9 @@ final class RequestSampler {
         (name, watched) -> {
           ServerStatistics total = byName.get(name);
           watched.hasCookie = total == null ? watched.hasCookie : total.hasCookie();
-          boolean isSticky = settings.balance(watched.service).isSticky(watched.hasCookie);
-          if (watched.traffic.isSticky() != isSticky) {
-            watched.traffic = new ServiceTraffic(watched.service.toString(), isSticky);
+          Affinity affinity = settings.balance(watched.service).affinity(watched.hasCookie);
+          if (watched.traffic.affinity() != affinity) {
+            watched.traffic = new ServiceTraffic(watched.service.toString(), affinity);
           }
           boolean isUnused = total != null && total.count(Counter.ATTEMPTS) == 0;
           watched.startsAtZero |= isUnused;

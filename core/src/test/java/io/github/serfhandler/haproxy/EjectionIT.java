@@ -381,7 +381,7 @@ class EjectionIT {
         assertThat(browse(0, "/error")).isEqualTo(faulty.host());
       }
     }
-    assertThat(problems()).isEmpty();
+    assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
   }
 
   @ParameterizedTest

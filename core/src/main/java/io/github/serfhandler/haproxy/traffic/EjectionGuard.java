@@ -36,7 +36,7 @@ final class EjectionGuard {
   private static final double WEAK = 4;
   private static final double STRONG = 11;
 
-  private static final double BROKEN_SHARE = 0.9;
+  static final double BROKEN_SHARE = 0.9;
   private static final int MIN_REQUESTS = 10;
 
   /** The wait at the peers that prevents an ejection. */
@@ -211,9 +211,7 @@ final class EjectionGuard {
     final FailureRate peersLastMinute;
     final RequestHistory remaining = new RequestHistory();
 
-    /**
-     * The outlier's requests, without the first third of the evidence, when it may have been well.
-     */
+    /** The outlier's requests since its fault. */
     FailureRate own;
 
     /** How many requests can wait at the peers only because the peers get more of them. */
@@ -229,7 +227,7 @@ final class EjectionGuard {
       before = used.last().apply(seconds).withUnanswered();
       peersBefore = peers.last().apply(seconds).completed();
       peersLastMinute = peers.last().apply(LONGEST_WINDOW).completed();
-      own = outlier.observeAll(now).last().apply(seconds * 2 / 3).withUnanswered();
+      own = outlier.sinceFault(now);
       double expected = (peers.waiting() + 1.0) * used.weight() / Math.max(1, peers.weight());
       usualWaiting = Math.round(expected + 4 * Math.sqrt(expected));
     }

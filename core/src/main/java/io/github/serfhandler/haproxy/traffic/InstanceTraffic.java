@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Observation;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -146,6 +147,14 @@ final class InstanceTraffic {
   Observation observeAll(long now) {
     return new Observation(
         seconds -> last(seconds, usableAt, now), waiting, instance.source().weight());
+  }
+
+  /**
+   * Returns an outlier's requests, without the first third of the evidence, when it may have been
+   * well.
+   */
+  FailureRate sinceFault(long now) {
+    return last(Objects.requireNonNull(evidence).seconds() * 2 / 3, usableAt, now).withUnanswered();
   }
 
   /** Returns the requests of the sample that has just been recorded. */

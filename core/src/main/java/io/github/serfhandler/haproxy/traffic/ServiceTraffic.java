@@ -52,7 +52,7 @@ public final class ServiceTraffic {
   private static final long OVERLOAD_REPORT_NANOS = 15 * SECOND;
 
   private final String service;
-  private final boolean isSticky;
+  private final Affinity affinity;
   private final Map<Instance, InstanceTraffic> instances = new LinkedHashMap<>();
   private final EjectionGuard guard = new EjectionGuard();
   private @Nullable Problem overload;
@@ -66,11 +66,10 @@ public final class ServiceTraffic {
    * Creates the state of a service without requests.
    *
    * @param service a name such as {@code shop/web}
-   * @param isSticky whether each client stays with one instance
    */
-  public ServiceTraffic(String service, boolean isSticky) {
+  public ServiceTraffic(String service, Affinity affinity) {
     this.service = service;
-    this.isSticky = isSticky;
+    this.affinity = affinity;
   }
 
   /**
@@ -132,8 +131,8 @@ public final class ServiceTraffic {
     chooseEjected();
   }
 
-  public boolean isSticky() {
-    return isSticky;
+  public Affinity affinity() {
+    return affinity;
   }
 
   /** Records that no instances but the given ones are usable. */
@@ -158,7 +157,8 @@ public final class ServiceTraffic {
       if (one.isOutlier()) {
         one.advanceTrial(peers, now);
       } else if (one.last(LONGEST_WINDOW / 3, now).withUnanswered().failed() > 0) {
-        OutlierDetector.detect(own, peers, isSticky).ifPresent(it -> one.markOutlier(it, now));
+        OutlierDetector.detect(own, peers, affinity == Affinity.SOURCE)
+            .ifPresent(it -> one.markOutlier(it, now));
       }
     }
   }
@@ -192,11 +192,20 @@ public final class ServiceTraffic {
     List<InstanceTraffic> peers = select(one -> one.isUsable && !one.isOutlier());
     Observation used = sum(used(), one -> one.observeAll(sampledAt));
     for (InstanceTraffic one : outliers) {
-      one.isChosen = room > 0 && guard.permits(one, used, peers, sampledAt);
-      one.isSpared = room > 0 && !one.isChosen;
+      boolean isCandidate =
+          room > 0 && (affinity != Affinity.COOKIE || one.isChosen || servesNobody(one, used));
+      one.isChosen = isCandidate && guard.permits(one, used, peers, sampledAt);
+      one.isSpared = isCandidate && !one.isChosen;
       one.isEjected = one.isChosen && one.awaitsTrial();
       room -= one.isChosen ? 1 : 0;
     }
+  }
+
+  /** Only then is it worth moving clients that will not return. */
+  private boolean servesNobody(InstanceTraffic one, Observation used) {
+    Observation own = one.observeAll(sampledAt);
+    return one.sinceFault(sampledAt).share() >= EjectionGuard.BROKEN_SHARE
+        && OutlierDetector.detect(own, used.minus(own), /* isSticky= */ true).isPresent();
   }
 
   private void judgeOverload(long now) {
@@ -269,7 +278,11 @@ public final class ServiceTraffic {
     boolean hasIdlePeer =
         used().stream().anyMatch(one -> !one.equals(target) && one.isSettled(now));
     boolean hasRoom = outliers().size() < room();
-    if (hasIdlePeer && hasRoom && !isSticky && !target.isOutlier() && guard.mayTryIdlePeers(now)) {
+    if (hasIdlePeer
+        && hasRoom
+        && affinity == Affinity.NONE
+        && !target.isOutlier()
+        && guard.mayTryIdlePeers(now)) {
       target.markOutlier(evidence, now);
       chooseEjected();
     }
@@ -394,13 +407,16 @@ public final class ServiceTraffic {
     String nodes = nodes(outliers);
     InstanceTraffic worst = outliers.get(0);
     Evidence evidence = Objects.requireNonNull(worst.evidence);
-    int room = room();
+    long chosen = outliers.stream().filter(one -> one.isChosen).count();
+    String limit =
+        chosen < room()
+            ? "because clients with a cookie would not return"
+            : "so that half of the instances remain";
     String action =
         !mayEject
             ? "ejection is off"
-            : outliers.size() > room
-                ? "%d of %d outliers ejected, so that half of the instances remain"
-                    .formatted(room, outliers.size())
+            : chosen < outliers.size()
+                ? "%d of %d outliers ejected, %s".formatted(chosen, outliers.size(), limit)
                 : "ejected on this load balancer until a retry succeeds";
     return Problem.warning(
             ProblemCode.INSTANCE_OUTLIER, "requests to %s fail on %s".formatted(service, nodes))

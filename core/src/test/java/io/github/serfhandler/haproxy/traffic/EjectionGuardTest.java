@@ -179,7 +179,7 @@ class EjectionGuardTest {
   @Test
   void doesNotMoveTheOnlyStickyClient() {
     start(Balance.FIRST, 10, Excess.SHED, 100, 100, 100);
-    balancer.traffic = new ServiceTraffic("shop/web", /* isSticky= */ true);
+    balancer.traffic = new ServiceTraffic("shop/web", Affinity.SOURCE);
     balancer.errors = instance -> 1;
     balancer.run(60);
     assertThat(balancer.everEjected).isEmpty();
@@ -198,5 +198,23 @@ class EjectionGuardTest {
       balancer.run(1);
     }
     assertThat(returns).isBetween(2, 5);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ROUNDROBIN, 0.6, false", "ROUNDROBIN, 1, true", "FIRST, 1, true"})
+  void movesClientsWithCookiesOnlyFromABrokenInstance(
+      Balance balance, double share, boolean isEjected) {
+    SimulatedBalancer sticky = new SimulatedBalancer(3, 150);
+    sticky.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.SHED, 300, 300, 300);
+    sticky.balance = balance;
+    sticky.hasCookies = true;
+    sticky.forget();
+    sticky.run(30);
+    sticky.errors = i -> i == 0 ? share : 0;
+
+    sticky.run(15);
+
+    assertThat(sticky.everEjected).hasSize(isEjected ? 1 : 0);
+    assertThat(sticky.problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
   }
 }

@@ -5,9 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.VerdictTable;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,7 +21,10 @@ class LoadScenarioTest {
   private static final int DEFAULT_SEEDS = 200;
 
   /** The seeds that miss the goal for a reason in docs/reliability.md. They are still printed. */
-  private static final Set<Integer> KNOWN_MISSES = Set.of(301, 511, 529, 781, 887);
+  private static final Set<Integer> KNOWN_MISSES = Set.of(781, 887);
+
+  /** The situations whose outputs have been compared with the table of verdicts. */
+  private final Set<List<?>> checked = new HashSet<>();
 
   @Tag("long")
   @Test
@@ -29,7 +36,10 @@ class LoadScenarioTest {
     for (int seed = 0; seed < seeds; seed++) {
       LoadScenario scenario = LoadScenario.of(seed);
       double without = scenario.run(balancer -> balancer.isSampled = false);
-      double with = scenario.run(balancer -> balancer.onStep = LoadScenarioTest::checkStep);
+      double with =
+          scenario.run(
+              balancer ->
+                  balancer.onStep = (traffic, all) -> checkStep(traffic, all, balancer.now));
       meanWithout += without / seeds;
       meanWith += with / seeds;
       if (with > without + 2) {
@@ -62,7 +72,22 @@ class LoadScenarioTest {
     assertThat(undone).isEmpty();
   }
 
-  private static void checkStep(ServiceTraffic traffic, List<Instance> instances) {
+  private void checkStep(ServiceTraffic traffic, List<Instance> instances, long now) {
     assertTrue(traffic.ejected().size() <= instances.size() / 2, "at most half are ejected");
+    Set<Instance> ejected = traffic.ejected();
+    List<Instance> impaired = traffic.impaired(now);
+    if (!checked.add(List.of(instances.size(), ejected, impaired))) {
+      return;
+    }
+    SortedMap<String, String> states = new TreeMap<>();
+    Set<String> names = new TreeSet<>();
+    for (Instance one : instances) {
+      String name = (states.size() % 2 == 0 ? "a" : "b") + (states.size() + 1);
+      states.put(name, impaired.contains(one) ? "failing" : "");
+      if (ejected.contains(one)) {
+        names.add(name);
+      }
+    }
+    new VerdictTable(states, checked.size() % 3, Set.of(), names).assertOutputs();
   }
 }

@@ -39,7 +39,7 @@ public final class SimulatedBalancer {
   private static final long CHECK_TIME = 2 * SECOND;
 
   /** How long a client keeps its cookie. */
-  private static final int SESSION_SECONDS = Integer.getInteger("ss", 60);
+  private static final int SESSION_SECONDS = Integer.getInteger("simulation.cookie", 60);
 
   /** An instance and its requests in flight. The queues hold the times at which requests end. */
   private static final class Server {
@@ -156,7 +156,7 @@ public final class SimulatedBalancer {
   public SimulatedBalancer(String service, SplittableRandom random) {
     this.service = service;
     this.random = random;
-    traffic = new ServiceTraffic(service, /* isSticky= */ false);
+    traffic = new ServiceTraffic(service, Affinity.NONE);
   }
 
   /** Sets the instances in rotation. New ones get the next numbers. */
@@ -209,7 +209,7 @@ public final class SimulatedBalancer {
 
   /** Discards all counts and verdicts, as a restart of the daemon does. */
   public void forget() {
-    traffic = new ServiceTraffic(service, balance.isSticky(hasCookies));
+    traffic = new ServiceTraffic(service, balance.affinity(hasCookies));
     hasLostCounters = true;
   }
 
