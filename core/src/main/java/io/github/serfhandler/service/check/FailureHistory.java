@@ -21,14 +21,17 @@ final class FailureHistory {
   private int runs;
 
   private boolean isUnstable;
+  private boolean hasJustRecovered;
   private String lastOutput = "";
 
   void failed(String output) {
     lastOutput = output;
+    hasJustRecovered = false;
   }
 
   /** Records a success of a healthy check, and the failures since its previous success. */
   void passedAfter(int failures) {
+    hasJustRecovered = failures > 0;
     for (int i = 0; i < Math.min(failures, MAX_CONSECUTIVE); i++) {
       runs = (runs << 1) | 1;
     }
@@ -37,7 +40,13 @@ final class FailureHistory {
     isUnstable = isUnstable ? failed > STABLE_FAILURES : failed >= UNSTABLE_FAILURES;
   }
 
+  /** Returns whether the last result was a success after fewer than {@code fall} failures. */
+  boolean hasJustRecovered() {
+    return hasJustRecovered;
+  }
+
   void clear() {
+    hasJustRecovered = false;
     runs = 0;
     isUnstable = false;
   }

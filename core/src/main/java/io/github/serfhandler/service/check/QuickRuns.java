@@ -28,12 +28,39 @@ final class QuickRuns {
     RECOVER
   }
 
+  private enum Port {
+    UNWATCHED,
+    OPEN,
+    CLOSED
+  }
+
   private final Backoff recoveryPauses = new Backoff(Duration.ofMillis(200), Duration.ofSeconds(1));
+  private Port port = Port.UNWATCHED;
   private Goal goal = Goal.NONE;
   private long begin;
   private long due;
   private int runs;
   private int refusals;
+
+  /** Records the state of the port, and returns whether it has changed. */
+  boolean seePort(boolean isOpen) {
+    Port before = port;
+    port = isOpen ? Port.OPEN : Port.CLOSED;
+    return port != before;
+  }
+
+  void forgetPort() {
+    port = Port.UNWATCHED;
+    stop();
+  }
+
+  boolean isWatching() {
+    return port != Port.UNWATCHED;
+  }
+
+  boolean isPortClosed() {
+    return port == Port.CLOSED;
+  }
 
   void confirm(long now) {
     start(Goal.CONFIRM, now);
@@ -66,6 +93,9 @@ final class QuickRuns {
    * is closed. A refusal in a regular run starts a confirmation too.
    */
   boolean confirms(CheckResult result, long startedAt, long now) {
+    if (!isWatching()) {
+      return false;
+    }
     if (result.isRefused() && goal != Goal.CONFIRM) {
       confirm(startedAt);
     }
@@ -78,6 +108,7 @@ final class QuickRuns {
     if (goal != Goal.CONFIRM || isConfirmed || !result.fails() || ++runs == MAX_CONFIRM_RUNS) {
       stop();
     }
+    port = isConfirmed ? Port.CLOSED : port; // The watch may have missed a short outage.
     return isConfirmed;
   }
 

@@ -71,7 +71,7 @@ public final class ServiceChecks {
   public HealthStatus worst() {
     HealthStatus worst = HealthStatus.PASSING;
     for (CheckTracker check : checks.values()) {
-      boolean counts = !check.isAdded || check.status() != HealthStatus.PENDING;
+      boolean counts = !check.isAdded() || check.status() != HealthStatus.PENDING;
       worst = counts && check.status().compareTo(worst) > 0 ? check.status() : worst;
     }
     return worst;
@@ -135,7 +135,7 @@ public final class ServiceChecks {
    * Returns whether the application has registered a ttl check but has not reported its status yet.
    */
   public boolean isUnreported() {
-    return checks.values().stream().anyMatch(check -> check.isUnreported);
+    return checks.values().stream().anyMatch(CheckTracker::isUnreported);
   }
 
   /** Returns whether the service was drained and has not been healthy since. */

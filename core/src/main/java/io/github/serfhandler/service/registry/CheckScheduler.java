@@ -9,7 +9,6 @@ import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.ServiceChecks;
-import io.github.serfhandler.service.check.WarningNotice;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
@@ -115,8 +114,8 @@ final class CheckScheduler {
                 && known == null
                 && same.all().stream().allMatch(check -> ids.contains(check.spec.id()));
         CheckTracker next = create(spec, service.id(), isRestored);
-        next.isAdded = isPassing;
-        next.isNew = isNew;
+        next.setAdded(isPassing);
+        next.setNew(isNew);
         if (next.isTtl()
             && next.status() == HealthStatus.PENDING
             && !isRestored
@@ -127,7 +126,7 @@ final class CheckScheduler {
         }
         known = next;
       }
-      known.showsRole = service.isActiveStandby();
+      known.setShowsRole(service.isActiveStandby());
       checks.add(known);
     }
     return checks;
@@ -141,7 +140,7 @@ final class CheckScheduler {
   private void begin(CheckTracker check, @Nullable CheckTracker old) {
     CheckState before = old == null || !old.isTtl() ? null : old.state();
     if (before == null || before.status() != HealthStatus.PENDING) {
-      check.isUnreported = before == null || (old != null && old.isUnreported);
+      check.setUnreported(before == null || (old != null && old.isUnreported()));
       check.adopt(
           before == null
               ? CheckResult.of(HealthStatus.CRITICAL, "")
@@ -158,11 +157,11 @@ final class CheckScheduler {
     long interval = spec.period().toNanos();
     if (spec.isActive()) { // Stagger the first runs, which also staggers the later ones.
       long delay = Math.max(0, nextStart - now);
-      check.due = now + delay % interval;
+      check.schedule.setDue(now + delay % interval);
       nextStart = now + delay + STAGGER_NANOS;
     } else {
       // The extra time applies until restartTtls() is called.
-      check.due = now + interval + (isRestored ? STARTUP_GRACE_NANOS : 0);
+      check.schedule.setDue(now + interval + (isRestored ? STARTUP_GRACE_NANOS : 0));
     }
     return check;
   }
@@ -173,7 +172,7 @@ final class CheckScheduler {
    */
   void adopt(Registration service, CheckResult announced) {
     for (CheckTracker check : service.checks.all()) {
-      if (check.status() == HealthStatus.PENDING && !check.isNew) {
+      if (check.status() == HealthStatus.PENDING && !check.isNew()) {
         Instant since = since(check.spec.id(), announced.status());
         check.adopt(announced, since, nanoTime.getAsLong());
       }
@@ -236,9 +235,9 @@ final class CheckScheduler {
     }
     long now = nanoTime.getAsLong();
     check.authorizeReport(by, result.status(), now);
-    check.due = now + check.spec.period().toNanos();
-    boolean isFirst = check.isUnreported;
-    check.isUnreported = false;
+    check.schedule.setDue(now + check.spec.period().toNanos());
+    boolean isFirst = check.isUnreported();
+    check.setUnreported(false);
     return record(check, result, service) || isFirst;
   }
 
@@ -249,7 +248,7 @@ final class CheckScheduler {
     long now = nanoTime.getAsLong();
     all()
         .filter(CheckTracker::isTtl)
-        .forEach(check -> check.due = now + check.spec.period().toNanos());
+        .forEach(check -> check.schedule.setDue(now + check.spec.period().toNanos()));
   }
 
   /**
@@ -282,13 +281,13 @@ final class CheckScheduler {
         isChanged |= updateAlias(service, check, drained);
       } else if (isDue && check.isTtl()) {
         Duration interval = check.spec.period();
-        check.due = now + interval.toNanos();
+        check.schedule.setDue(now + interval.toNanos());
         String reason = "no report for " + interval.toSeconds() + "s";
         isChanged |= record(check, CheckResult.of(HealthStatus.CRITICAL, reason), service);
         check.expired();
         hasExpired = true;
       } else if (isDue) {
-        check.start(now);
+        check.schedule.start(now);
         due.add(check);
       }
     }
@@ -305,7 +304,7 @@ final class CheckScheduler {
       service.checks.expectRestart();
     }
     CheckResult result = aliasedResult(alias, drained, new HashSet<>(Set.of(service.id())));
-    boolean isChanged = alias.seeTarget(other == null ? null : other.checks);
+    boolean isChanged = alias.seeTarget(other == null ? null : other.checks, nanoTime.getAsLong());
     return (result.status() != HealthStatus.PENDING && record(alias, result, service)) || isChanged;
   }
 
@@ -342,9 +341,9 @@ final class CheckScheduler {
   @SuppressWarnings("ReferenceEquality") // A new check may have the same ID.
   boolean finish(CheckTracker check, @Nullable CheckResult result) {
     long now = nanoTime.getAsLong();
-    check.isRunning = false;
+    check.schedule.stop();
     if (result == null) {
-      check.due = now + STAGGER_NANOS;
+      check.schedule.setDue(now + STAGGER_NANOS);
       return false;
     }
     Registration service = services.find(check.serviceId);
@@ -367,7 +366,7 @@ final class CheckScheduler {
    */
   void startMonitoring() {
     isMonitored = true;
-    all().forEach(check -> check.isRunning = false);
+    all().forEach(check -> check.schedule.stop());
     all().forEach(CheckTracker::forgetPort);
   }
 
@@ -375,15 +374,14 @@ final class CheckScheduler {
     boolean fails = check.spec.options().warningFails() && found.status() == HealthStatus.WARNING;
     CheckResult result =
         fails ? new CheckResult(HealthStatus.CRITICAL, found.output(), found.problem()) : found;
-    WarningNotice.logOnce(service.resolved(), check, result, LOG);
+    check.log.warnOnce(service.resolved(), check.spec, result, LOG);
     HealthStatus before = service.checks.worst();
     if (!service.checks.record(check, result, clock.instant(), nanoTime.getAsLong())) {
       return false;
     }
     String name = service + ", check " + check.spec.id();
     HealthStatus now = service.checks.worst();
-    if (!result.problem().isEmpty() && !result.problem().equals(check.loggedProblem)) {
-      check.loggedProblem = result.problem();
+    if (check.log.isNewProblem(result.problem())) {
       LOG.log(
           Level.WARNING,
           "%s, cannot run and is treated as %s: %s"

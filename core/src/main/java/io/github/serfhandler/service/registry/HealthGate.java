@@ -361,7 +361,7 @@ public final class HealthGate {
       }
       boolean hasPassed = check.hasPassedSince(time);
       if (check.spec.isActive()) {
-        check.runWithin(now, INTERVAL_NANOS);
+        check.schedule.runWithin(now, INTERVAL_NANOS);
       }
       if (check.status() == HealthStatus.CRITICAL) {
         String output = check.state().output();

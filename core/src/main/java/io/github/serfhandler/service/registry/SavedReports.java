@@ -163,9 +163,9 @@ final class SavedReports implements RegistryWriter.Part {
       HealthStatus status =
           HealthStatus.valueOf(json.required(STATUS).asText().toUpperCase(Locale.ROOT));
       if (status == HealthStatus.PENDING) {
-        check.isAdded = json.required(ADDED).asBoolean();
+        check.setAdded(json.required(ADDED).asBoolean());
       } else if (status == HealthStatus.CRITICAL || age.compareTo(check.spec.period()) < 0) {
-        check.isUnreported = json.required(UNREPORTED).asBoolean();
+        check.setUnreported(json.required(UNREPORTED).asBoolean());
         check.adopt(
             CheckResult.of(status, json.required(OUTPUT).asText()),
             Instant.parse(json.required(SINCE).asText()),
@@ -299,7 +299,7 @@ final class SavedReports implements RegistryWriter.Part {
   private static List<Report> reports(Registration service) {
     return service.checks.all().stream()
         .filter(CheckTracker::isTtl)
-        .map(check -> new Report(check.state(), check.isUnreported, check.isAdded))
+        .map(check -> new Report(check.state(), check.isUnreported(), check.isAdded()))
         .toList();
   }
 

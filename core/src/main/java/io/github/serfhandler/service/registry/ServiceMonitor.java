@@ -14,12 +14,12 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.service.check.CheckLog;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckRunner;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
-import io.github.serfhandler.service.check.WarningNotice;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Backoff;
@@ -457,7 +457,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
           one.status() == HealthStatus.WARNING && one.since().plus(LASTING_WARNING).isBefore(now);
       ServiceState state = lasts ? services.service(one.serviceId()).orElse(null) : null;
       if (state != null && !state.drained() && state.status() == HealthStatus.WARNING) {
-        String remedy = WarningNotice.remedy(state.service(), one.check().kind());
+        String remedy = CheckLog.remedy(state.service(), one.check().kind());
         remedies.put("check " + one.check() + " of " + state.service(), remedy);
       }
     }

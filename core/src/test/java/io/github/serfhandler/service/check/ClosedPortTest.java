@@ -48,13 +48,13 @@ class ClosedPortTest {
   private long run(CheckResult result) {
     long wait = check.dueIn(now);
     now += wait;
-    check.start(now);
+    check.schedule.start(now);
     finish(result);
     return Duration.ofNanos(wait).toMillis();
   }
 
   private void finish(CheckResult result) {
-    check.isRunning = false;
+    check.schedule.stop();
     boolean unused = service.record(check, result, Instant.EPOCH.plusNanos(now), now);
     check.scheduleNextRun(now);
     unused = isHeldDown();
@@ -120,7 +120,7 @@ class ClosedPortTest {
   @Test
   void aRunThatBeganBeforeTheCrashDoesNotCancelTheConfirmation() {
     now += check.dueIn(now);
-    check.start(now++);
+    check.schedule.start(now++);
     assertThat(service.seePort(/* isOpen= */ false, now)).isTrue();
     finish(SUCCESS);
     assertThat(run(REFUSED) + run(REFUSED)).isEqualTo(50);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class WarningNoticeTest {
+class CheckLogTest {
   private final RecordingLog log = new RecordingLog();
 
   private List<String> notices(LocalService service, HealthStatus... results) {
@@ -20,7 +20,7 @@ class WarningNoticeTest {
         new CheckTracker(
             service.checks().get(0), service.id(), HealthStatus.PENDING, Instant.EPOCH, 0);
     for (HealthStatus status : results) {
-      WarningNotice.logOnce(service, check, CheckResult.of(status, "secret=1"), log);
+      check.log.warnOnce(service, check.spec, CheckResult.of(status, "secret=1"), log);
     }
     return log.take();
   }

@@ -3,31 +3,36 @@ package io.github.serfhandler.service.check;
 import io.github.serfhandler.service.definition.LocalService;
 import java.lang.System.Logger.Level;
 
-/**
- * Logs once per check that a warning leaves the instance in rotation, and how to change that.
- * Stateless.
- */
-public final class WarningNotice {
-  private WarningNotice() {}
+/** Keeps the messages about one check from being logged at every run. Not thread-safe. */
+public final class CheckLog {
+  private String lastProblem = "";
+  private boolean hasLoggedWarning;
+
+  /** Records why the check cannot run, and returns whether that differs from the last reason. */
+  public boolean isNewProblem(String problem) {
+    boolean isNew = !problem.isEmpty() && !problem.equals(lastProblem);
+    lastProblem = isNew ? problem : lastProblem;
+    return isNew;
+  }
 
   /**
-   * Logs the notice if this is the first warning of the check.
+   * At the first warning, logs that it leaves the instance in rotation, and how to change that.
    *
    * @param result the result after the check's option {@code warning} has been applied
    */
-  public static void logOnce(
-      LocalService service, CheckTracker check, CheckResult result, System.Logger log) {
+  public void warnOnce(
+      LocalService service, CheckSpec spec, CheckResult result, System.Logger log) {
     if (result.status() == HealthStatus.WARNING
         && result.problem().isEmpty()
-        && check.spec.kind() != CheckKind.ALIAS // The notice is logged for the aliased check.
-        && !check.hasLoggedWarning) {
-      check.hasLoggedWarning = true;
-      CheckKind kind = check.spec.kind();
+        && spec.kind() != CheckKind.ALIAS // The notice is logged for the aliased check.
+        && !hasLoggedWarning) {
+      hasLoggedWarning = true;
+      CheckKind kind = spec.kind();
       String found = kind == CheckKind.RUN ? "exit status 1 (warning)" : "the status warning";
       log.log(
           Level.WARNING,
           "check %s of %s has %s, which leaves the instance in rotation; to take it out of rotation, %s"
-              .formatted(check.spec.id(), service, found, remedy(service, kind)));
+              .formatted(spec.id(), service, found, remedy(service, kind)));
     }
   }
 
