@@ -348,7 +348,7 @@ class ContainerWatcherTest {
     add("stopped", 1);
     add("crashed", 2);
     follow("stopped:1", "crashed:2");
-    HealthGate gate = services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(services);
     gate.begin();
     engine.containers.clear();
     engine.event("kill", "stopped", "\"signal\": \"15\"");
@@ -358,7 +358,7 @@ class ContainerWatcherTest {
     assertThat(gate.result().isFailure()).isTrue();
     assertThat(gate.result().reason()).contains("crashed", "status 3");
 
-    HealthGate next = services.newHealthGate();
+    HealthGate next = HealthGate.ofCurrentState(services);
     next.begin();
     assertThat(next.result().reason()).isEmpty();
   }
@@ -369,7 +369,7 @@ class ContainerWatcherTest {
     // A UDP port has no check, so it is in rotation at once.
     engine.add(new TestContainer("web", "SERVICE_NAME=web").port("80/udp", "0.0.0.0:1"));
     follow("shop/web:1");
-    HealthGate gate = services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(services);
     gate.begin();
     engine.containers.clear();
     engine.event("die", "web", "\"exitCode\": \"0\"");

@@ -86,7 +86,7 @@ public final class NodeEffects {
    * @param stopped the services that the change is meant to stop or reduce
    */
   Change before(Key key, Set<String> stopped) {
-    HealthGate gate = services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(services);
     Set<String> broken = new HashSet<>(gate.brokenBefore());
     Progress progress = files.progress(key.toString());
     if (progress.hasFailed()) {
@@ -103,7 +103,7 @@ public final class NodeEffects {
         new Change(
             key.toString(),
             baseline,
-            services.newHealthGate(baseline.broken(), baseline.instances()));
+            new HealthGate(services, baseline.broken(), baseline.instances()));
     if (staged.isReturned()) {
       change.undone();
     }

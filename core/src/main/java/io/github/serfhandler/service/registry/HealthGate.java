@@ -48,7 +48,6 @@ public final class HealthGate {
   private final LocalServices services;
 
   private final Registrations registrations;
-  private final Announcer announcer;
   private final Set<String> brokenBefore;
   private final Map<String, Integer> baseline;
   private final Map<String, Service> observed = new HashMap<>();
@@ -84,45 +83,43 @@ public final class HealthGate {
     }
   }
 
-  HealthGate(
-      LocalServices services,
-      Registrations registrations,
-      Announcer announcer,
-      Set<String> brokenBefore,
-      Map<String, Integer> baseline) {
+  /** Resumes a gate after a restart of the daemon, with what it knew before the change. */
+  public HealthGate(
+      LocalServices services, Set<String> brokenBefore, Map<String, Integer> baseline) {
     this.services = services;
-    this.registrations = registrations;
-    this.announcer = announcer;
+    this.registrations = services.report().registrations();
     this.brokenBefore = Set.copyOf(brokenBefore);
     this.baseline = Map.copyOf(baseline);
     this.changeStart = services.now();
   }
 
-  /** Creates a gate whose baseline is the current state. The caller must hold the lock. */
-  static HealthGate ofCurrentState(
-      LocalServices services, Registrations registrations, Announcer announcer) {
-    StateReport report = announcer.report();
-    Set<String> broken = new HashSet<>();
-    registrations.checked().stream()
-        .flatMap(one -> one.checks.all().stream())
-        .filter(HealthGate::isBroken)
-        .forEach(check -> broken.add(name(check)));
-    registrations.crashes.addRecent(broken, services.now());
-    Map<String, Set<String>> serving = onlyInTags(report);
-    for (Registration one : registrations.effective()) {
-      if (isEligible(one, report)
-          && (passes(one) || one.checks.all().stream().noneMatch(HealthGate::isBroken))) {
-        Set<String> addresses = serving.computeIfAbsent(one.name(), name -> new HashSet<>());
-        // An earlier restart may have left a registration behind whose TTL has not expired yet.
-        if (!hasHeartbeat(one)
-            || one.checks.all().stream().noneMatch(check -> check.isSilent(report.now()))) {
-          addresses.add(address(one));
+  /** Creates a gate for a change that is about to be applied. */
+  public static HealthGate ofCurrentState(LocalServices services) {
+    synchronized (services) {
+      StateReport report = services.report();
+      Registrations registrations = report.registrations();
+      Set<String> broken = new HashSet<>();
+      registrations.checked().stream()
+          .flatMap(one -> one.checks.all().stream())
+          .filter(HealthGate::isBroken)
+          .forEach(check -> broken.add(name(check)));
+      registrations.crashes.addRecent(broken, services.now());
+      Map<String, Set<String>> serving = onlyInTags(report);
+      for (Registration one : registrations.effective()) {
+        if (isEligible(one, report)
+            && (passes(one) || one.checks.all().stream().noneMatch(HealthGate::isBroken))) {
+          Set<String> addresses = serving.computeIfAbsent(one.name(), name -> new HashSet<>());
+          // An earlier restart may have left a registration behind whose TTL has not expired yet.
+          if (!hasHeartbeat(one)
+              || one.checks.all().stream().noneMatch(check -> check.isSilent(report.now()))) {
+            addresses.add(address(one));
+          }
         }
       }
+      Map<String, Integer> baseline = new HashMap<>();
+      serving.forEach((name, addresses) -> baseline.put(name, Math.max(1, addresses.size())));
+      return new HealthGate(services, broken, baseline);
     }
-    Map<String, Integer> baseline = new HashMap<>();
-    serving.forEach((name, addresses) -> baseline.put(name, Math.max(1, addresses.size())));
-    return new HealthGate(services, registrations, announcer, broken, baseline);
   }
 
   /** Returns the checks that are ignored because they failed before the change. */
@@ -182,7 +179,7 @@ public final class HealthGate {
         return Result.HEALTHY;
       }
       isChecked = false;
-      StateReport report = announcer.report();
+      StateReport report = services.report();
       Result result = Result.HEALTHY;
       for (Map.Entry<String, String> crash :
           registrations.crashes.since(changeStart, brokenBefore).entrySet()) {
@@ -322,7 +319,7 @@ public final class HealthGate {
         return Result.HEALTHY;
       }
       inMaintenance.remove(address(one));
-      if (report.isStandby(one) && announcer.failOpen.hasHealthyPeer(one)) {
+      if (report.isStandby(one) && services.checkLoop().hasHealthyPeer(one)) {
         serving.put(identity(one), address(one));
         return Result.HEALTHY;
       }

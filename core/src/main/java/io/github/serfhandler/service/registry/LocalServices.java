@@ -7,15 +7,9 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.DownReasons;
-import io.github.serfhandler.service.check.CheckKind;
-import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckState;
-import io.github.serfhandler.service.check.CheckTracker;
-import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.replication.LocalRecord;
 import io.github.serfhandler.service.replication.NodeRecords;
@@ -26,7 +20,6 @@ import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -43,14 +36,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The registry of this node's services, from the settings and from the HTTP API, with the states of
  * their checks. Thread-safe. Only {@link #announce} blocks on the Serf agent; {@link
- * ServiceMonitor} runs the checks. While it does, no file is touched under the lock of this class;
- * see {@link RegistryWriter}.
+ * ServiceMonitor} runs the checks through the {@link CheckLoop}. While it does, no file is touched
+ * under the lock of this class; see {@link RegistryWriter}.
  *
  * <p>The registry lives as long as the process and survives a reload of the settings. Each part of
  * its state has one owner:
@@ -87,6 +79,7 @@ public final class LocalServices {
   private final LongSupplier nanoTime;
   private final Registrar registrar;
   private final Drainer drainer;
+  private final CheckLoop checkLoop;
   private final CheckRequests checkRequests;
   private final RegistryWriter writer = new RegistryWriter(this);
   private final RegistryCommit commit;
@@ -102,9 +95,6 @@ public final class LocalServices {
 
   @GuardedBy("this")
   private final Announcer announcer;
-
-  private final FailOpenPolicy failOpen;
-  private final RoleWatch roles = new RoleWatch();
 
   /** The configuration directory in which state is saved; null before {@link #open}. */
   @GuardedBy("this")
@@ -131,19 +121,6 @@ public final class LocalServices {
 
   private volatile String self = "";
 
-  /** Limits the calls of {@link #start} that requests of applications cause. */
-  @GuardedBy("this")
-  private final PassLimiter requestPasses;
-
-  /** Whether a request has changed something since the last call of {@link #start}. */
-  @GuardedBy("this")
-  private boolean hasRequests;
-
-  /** Whether {@link #remaining} has scheduled a call that handles all requests until then. */
-  @GuardedBy("this")
-  private boolean isBatching;
-
-  private volatile Runnable monitor = () -> {};
   private volatile Runnable recorder = () -> {};
 
   /** Creates an empty registry, which saves nothing until {@link #open} is called. */
@@ -155,13 +132,12 @@ public final class LocalServices {
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.checkRequests = new CheckRequests(nanoTime);
-    this.requestPasses = new PassLimiter(nanoTime);
     this.registrations = new Registrations(clock, nanoTime, writer, this::requestCommit);
     this.drains = new Drains(registrations, clock, nanoTime, this, this::requestCommit);
     this.commit = new RegistryCommit(this, registrations, drains);
     this.tags = new AnnouncedTags(registrations, this::withUntagged, this, writer);
     this.announcer = new Announcer(registrations, drains, tags, nanoTime);
-    this.failOpen = announcer.failOpen;
+    this.checkLoop = new CheckLoop(this, registrations, drains, announcer);
     this.registrar = new Registrar(this, registrations, drains, tags, announcer);
     this.drainer = new Drainer(this, registrations, drains, tags, announcer, writer);
   }
@@ -177,6 +153,10 @@ public final class LocalServices {
   /** Returns the entry point for draining and undraining services. */
   public Drainer drainer() {
     return drainer;
+  }
+
+  CheckLoop checkLoop() {
+    return checkLoop;
   }
 
   /** Returns the entry point for asking any node, including this one, to check an instance. */
@@ -364,8 +344,8 @@ public final class LocalServices {
     return now == null ? node : now.copies().withUntagged(self, node);
   }
 
-  @GuardedBy("this")
-  private StateReport report() {
+  /** Returns a view of the current state, which may only be read under the lock. */
+  synchronized StateReport report() {
     return announcer.report();
   }
 
@@ -404,14 +384,13 @@ public final class LocalServices {
   synchronized void onChange(Runnable task, Runnable recordTask) {
     registrations.checks.startMonitoring();
     registrations.reports.start();
-    monitor = task;
+    checkLoop.onWake(task);
     recorder = recordTask;
-    isBatching = false;
   }
 
   /** Notifies the monitor of a change. */
   synchronized void changed() {
-    changed(/* wakesMonitor= */ true);
+    changed(/* isRequest= */ false);
   }
 
   /**
@@ -419,17 +398,14 @@ public final class LocalServices {
    * monitor handles a series of these in batches.
    */
   synchronized void changedByRequest() {
-    hasRequests = true;
-    changed(/* wakesMonitor= */ !isBatching);
+    changed(/* isRequest= */ true);
   }
 
   @GuardedBy("this")
-  private void changed(boolean wakesMonitor) {
+  private void changed(boolean isRequest) {
     announcer.changed();
     recorder.run();
-    if (wakesMonitor) {
-      monitor.run();
-    }
+    checkLoop.wake(isRequest);
   }
 
   /**
@@ -503,109 +479,9 @@ public final class LocalServices {
     changed();
   }
 
-  private static void reportExpiry(Registration one) {
-    if (one.service.checks().stream().anyMatch(check -> check.kind() == CheckKind.UNUSABLE)) {
-      // Its application may well be running, and nothing else would show that it is missing.
-      String summary = one + " was deregistered, because its check is unusable";
-      LOG.log(Level.WARNING, Incident.loss(ProblemCode.CHECK_CANNOT_RUN, summary, summary));
-    } else {
-      LOG.log(Level.INFO, one + " was unhealthy for too long and was deregistered");
-    }
-  }
-
-  /**
-   * Returns the checks that are due and marks them as running until {@link #finish}. Also fails
-   * expired TTL checks and deregisters services that have failed for too long.
-   */
-  synchronized List<CheckTracker> start() {
-    requestPasses.begin();
-    List<CheckTracker> due = new ArrayList<>();
-    boolean isChanged = false;
-    CheckScheduler checks = registrations.checks;
-    checks.makeUpForPause();
-    checkRequests.take().forEach(checks::request);
-    roles.update(registrations.all(), failOpen::healthyPeers, nanoTime.getAsLong());
-    // Only alias checks ask, so the drains of all services are not looked up for each check.
-    Drains current = drains;
-    Predicate<String> drained = current::isDrained;
-    for (Registration one : registrations.checked()) {
-      isChanged |= checks.start(one, drained, due);
-      if (checks.removalIn(one) == 0) {
-        reportExpiry(one);
-        boolean unused = registrar.remove(one.id());
-      }
-    }
-    isChanged |= failOpen.update(nanoTime.getAsLong());
-    if (isChanged) {
-      changed();
-    }
-    endBatch();
-    return due;
-  }
-
-  @GuardedBy("this")
-  private void endBatch() {
-    // A call that a check has caused early is not counted, or batches would get ever longer.
-    if (hasRequests && requestPasses.remaining() == 0) {
-      requestPasses.end(size());
-    }
-    if (hasRequests && isBatching) {
-      monitor.run();
-    }
-    hasRequests = false;
-  }
-
-  /** See {@link FailOpenPolicy#updateCluster}; returns whether {@link #start} has to be called. */
-  boolean updateCluster(String self, Catalog catalog) {
-    return failOpen.updateCluster(self, catalog) || roles.isWatching();
-  }
-
-  /**
-   * Returns the advertised address and port of a check's service; null if the service has no port
-   * or no address other than loopback.
-   *
-   * @param node the address of this node; null while it is unknown
-   */
-  synchronized @Nullable InetSocketAddress advertisedEndpoint(
-      CheckTracker check, @Nullable InetAddress node) {
-    Registration one = registrations.find(check.serviceId);
-    InetAddress address = one == null || one.service.addr() == null ? node : one.service.addr();
-    return one == null || one.service.port() == 0 || address == null || address.isLoopbackAddress()
-        ? null
-        : new InetSocketAddress(address, one.service.port());
-  }
-
   /** Returns all registrations, including those of node checks. */
   synchronized List<Registration> checked() {
     return registrations.checked();
-  }
-
-  /** Records whether the port of a service accepts connections, and wakes the monitor if needed. */
-  synchronized void seePort(Registration service, boolean isOpen) {
-    if (service.checks.seePort(isOpen, nanoTime.getAsLong())) {
-      monitor.run();
-    }
-  }
-
-  /** Applies the result of a run. If the result is null, the check runs again shortly. */
-  synchronized void finish(CheckTracker check, @Nullable CheckResult result) {
-    boolean wasHealthy = check.status().compareTo(HealthStatus.WARNING) <= 0;
-    if (registrations.checks.finish(check, result)) {
-      if (wasHealthy && check.status() == HealthStatus.CRITICAL) {
-        announcer.failed();
-      }
-      changed();
-    }
-  }
-
-  /** Returns the nanoseconds until {@link #start} has to be called again. */
-  synchronized long remaining() {
-    long next =
-        Math.min(registrations.checks.remaining(), failOpen.remaining(nanoTime.getAsLong()));
-    long batch = requestPasses.remaining();
-    boolean isMissed = isBatching && hasRequests && batch == 0;
-    isBatching = batch > 0 || isMissed;
-    return isBatching ? Math.min(next, batch) : next;
   }
 
   /**
@@ -833,17 +709,6 @@ public final class LocalServices {
    */
   public synchronized Map<String, String> drainedWithoutChecks() {
     return report().drainedWithoutChecks();
-  }
-
-  /** Creates a health gate for a change that is about to be applied. */
-  public synchronized HealthGate newHealthGate() {
-    return HealthGate.ofCurrentState(this, registrations, announcer);
-  }
-
-  /** Resumes a health gate after a restart of the daemon, with what it knew before the change. */
-  public synchronized HealthGate newHealthGate(
-      Set<String> brokenBefore, Map<String, Integer> baseline) {
-    return new HealthGate(this, registrations, announcer, brokenBefore, baseline);
   }
 
   /** Returns the checks of the node itself. */

@@ -88,7 +88,7 @@ final class PortWatch {
     for (Registration service : round.keySet()) {
       String failure = failures.get(service);
       if (failure == null || failure.equals(ConnectProbe.REFUSED)) {
-        services.seePort(service, /* isOpen= */ failure == null);
+        services.checkLoop().seePort(service, /* isOpen= */ failure == null);
       }
     }
   }

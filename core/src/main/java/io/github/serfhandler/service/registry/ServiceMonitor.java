@@ -189,14 +189,16 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   public void lost(SerfException reason, boolean wasReachable) {
     isAgentAvailable = false;
     boolean unused =
-        services.updateCluster("", Catalog.EMPTY); // The states of other nodes become stale.
+        services
+            .checkLoop()
+            .updateCluster("", Catalog.EMPTY); // The states of other nodes become stale.
   }
 
   @Override
   public void read(Snapshot snapshot) {
     isAgentAvailable = true;
     services.checkRequests().update(snapshot);
-    if (services.updateCluster(snapshot.self(), snapshot.catalog())) {
+    if (services.checkLoop().updateCluster(snapshot.self(), snapshot.catalog())) {
       runner.wakeup();
     }
     Optional<Node> self = snapshot.node(snapshot.self());
@@ -245,16 +247,16 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    * call, normally 0.
    */
   private long check() {
-    for (CheckTracker check : services.start()) {
+    for (CheckTracker check : services.checkLoop().start()) {
       running.add(check);
       runner.start(
           check.spec,
           services.registrar().ownerOf(check.serviceId),
-          services.advertisedEndpoint(check, address),
+          services.checkLoop().advertisedEndpoint(check, address),
           result -> finish(check, result));
     }
     try {
-      runner.work(services.remaining());
+      runner.work(services.checkLoop().remaining());
     } catch (IOException e) {
       LOG.log(Level.WARNING, "cannot check services; retrying: " + e.getMessage());
       return URGENT_NANOS;
@@ -268,7 +270,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   private void finish(CheckTracker check, CheckResult result) {
     if (running.remove(check)) {
-      services.finish(check, result);
+      services.checkLoop().finish(check, result);
       runner.wakeup();
     }
   }

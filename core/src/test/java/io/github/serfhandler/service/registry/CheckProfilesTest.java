@@ -65,8 +65,11 @@ class CheckProfilesTest {
               LocalService.configured(
                   "shop", "dns", 53, null, List.of(), Map.of(), service("UDP=a:53").checks())));
       services
+          .checkLoop()
           .start()
-          .forEach(check -> services.finish(check, CheckResult.of(HealthStatus.PASSING, "")));
+          .forEach(
+              check ->
+                  services.checkLoop().finish(check, CheckResult.of(HealthStatus.PASSING, "")));
       ServiceTags unused = services.next(new ServiceTags(Map.of("products", "shop")));
       ServiceRegistration dns = told.all().get(0);
       assertThat(dns.metadata().checks()).isEqualTo(new CheckProfile(true, 6, false));

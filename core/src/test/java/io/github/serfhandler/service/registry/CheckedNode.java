@@ -107,7 +107,7 @@ final class CheckedNode {
     if (isSuspected) {
       services.checkRequests().request(instance);
     }
-    List<CheckTracker> due = services.start();
+    List<CheckTracker> due = services.checkLoop().start();
     if (!due.isEmpty()) {
       runs++;
       running = due;
@@ -119,7 +119,7 @@ final class CheckedNode {
           response == 'P'
               ? CheckResult.of(HealthStatus.PASSING, "200")
               : new CheckResult(HealthStatus.CRITICAL, "500 dsn=secret", "", response == 'R');
-      running.forEach(check -> services.finish(check, result));
+      running.forEach(check -> services.checkLoop().finish(check, result));
     }
     tags = services.next(tags);
     services.adopt(tags);

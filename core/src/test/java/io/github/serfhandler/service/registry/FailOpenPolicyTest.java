@@ -100,7 +100,7 @@ class FailOpenPolicyTest {
     InstanceMetadata metadata =
         InstanceMetadata.NONE.with(new CheckProfile(false, detectionSeconds, false));
     Node recorded = node.withRecorded(List.of(node.services().get(0).with(metadata)));
-    boolean unused = services.updateCluster("n1", catalog.with(List.of(recorded)));
+    boolean unused = services.checkLoop().updateCluster("n1", catalog.with(List.of(recorded)));
   }
 
   private void peer(Map<String, String> peerTags) {
@@ -109,8 +109,10 @@ class FailOpenPolicyTest {
 
   /** Runs the checks that are due and sets the tags, as {@code ServiceMonitor} does. */
   private void step() {
-    for (List<CheckTracker> due = services.start(); !due.isEmpty(); due = services.start()) {
-      due.forEach(check -> services.finish(check, result));
+    for (List<CheckTracker> due = services.checkLoop().start();
+        !due.isEmpty();
+        due = services.checkLoop().start()) {
+      due.forEach(check -> services.checkLoop().finish(check, result));
     }
     tags = services.next(tags);
     services.adopt(tags);
@@ -187,12 +189,14 @@ class FailOpenPolicyTest {
   void wakesTheMonitorAtTheEndOfTheGracePeriod() {
     peer(HEALTHY);
     define(Map.of(), tcp(10));
-    assertThat(services.updateCluster("n1", Catalog.EMPTY)).as("nothing fails").isFalse();
+    assertThat(services.checkLoop().updateCluster("n1", Catalog.EMPTY))
+        .as("nothing fails")
+        .isFalse();
     become(CRITICAL);
-    assertThat(services.updateCluster("n1", Catalog.EMPTY)).isTrue();
+    assertThat(services.checkLoop().updateCluster("n1", Catalog.EMPTY)).isTrue();
     peer(HEALTHY);
     run(40);
-    assertThat(services.remaining()).isEqualTo(Duration.ofSeconds(1).toNanos());
+    assertThat(services.checkLoop().remaining()).isEqualTo(Duration.ofSeconds(1).toNanos());
   }
 
   @Test
@@ -210,7 +214,7 @@ class FailOpenPolicyTest {
   private void failOpen() {
     Member self = member("n1", FAILING, MemberStatus.ALIVE);
     Member other = member("n2", FAILING, MemberStatus.ALIVE);
-    boolean unused = services.updateCluster("n1", Catalog.of(List.of(self, other)));
+    boolean unused = services.checkLoop().updateCluster("n1", Catalog.of(List.of(self, other)));
     run(30);
   }
 
@@ -289,8 +293,9 @@ class FailOpenPolicyTest {
   @Test
   void waitsLongerForAnInstanceThatOnlyTheTagsDescribe() {
     boolean unused =
-        services.updateCluster(
-            "n1", Catalog.of(List.of(member("n2", HEALTHY, MemberStatus.ALIVE))));
+        services
+            .checkLoop()
+            .updateCluster("n1", Catalog.of(List.of(member("n2", HEALTHY, MemberStatus.ALIVE))));
     define(Map.of(), tcp(1));
     become(CRITICAL);
     run(12);
@@ -302,8 +307,9 @@ class FailOpenPolicyTest {
   @Test
   void anOutdatedViewOfTheInstanceItselfIsNoEvidence() {
     boolean unused =
-        services.updateCluster(
-            "n1", Catalog.of(List.of(member("n1", HEALTHY, MemberStatus.ALIVE))));
+        services
+            .checkLoop()
+            .updateCluster("n1", Catalog.of(List.of(member("n1", HEALTHY, MemberStatus.ALIVE))));
     define(Map.of(), tcp(1));
     become(CRITICAL);
     run(30);
@@ -413,7 +419,7 @@ class FailOpenPolicyTest {
   void theHealthGateAcceptsAFailoverOnlyIfAnotherInstanceIsActive() {
     peer(FAILING);
     define(ACTIVE_STANDBY, tcp(1));
-    HealthGate gate = services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(services);
     gate.begin();
     become(CRITICAL);
     assertThat(gate.result().reason()).contains(ENDPOINT + " is unhealthy");

@@ -48,8 +48,8 @@ class HealthGateTest {
    */
   private int run(int seconds, CheckResult result) {
     clock.advance(Duration.ofSeconds(seconds));
-    List<CheckTracker> due = services.start();
-    due.forEach(check -> services.finish(check, result));
+    List<CheckTracker> due = services.checkLoop().start();
+    due.forEach(check -> services.checkLoop().finish(check, result));
     return due.size();
   }
 
@@ -57,7 +57,7 @@ class HealthGateTest {
   void eachCheckHasToPassOnceMore() {
     run(1, PASSES);
     clock.advance(Duration.ofMillis(1));
-    HealthGate proof = services.newHealthGate();
+    HealthGate proof = HealthGate.ofCurrentState(services);
     proof.begin();
     assertThat(proof.result().reason())
         .isEqualTo("the check http of shop/web:8080 has not passed yet");
@@ -71,7 +71,7 @@ class HealthGateTest {
   @Test
   void aCheckThatFailsAfterwardsIsAFailure() {
     run(1, PASSES);
-    HealthGate proof = services.newHealthGate();
+    HealthGate proof = HealthGate.ofCurrentState(services);
     proof.begin();
     run(0, PASSES);
     for (int i = 0; i < 3; i++) {
@@ -83,11 +83,11 @@ class HealthGateTest {
   @Test
   void whatWasBrokenOrDrainedDoesNotCount() {
     run(1, FAILS);
-    HealthGate proof = services.newHealthGate();
+    HealthGate proof = HealthGate.ofCurrentState(services);
     proof.begin();
     run(0, FAILS);
     assertThat(proof.result().reason()).isEmpty();
-    HealthGate all = services.newHealthGate(Set.of(), Map.of());
+    HealthGate all = new HealthGate(services, Set.of(), Map.of());
     all.begin();
     assertThat(all.result().reason()).contains("is unhealthy");
     services.drainer().drain("shop/web");
@@ -98,7 +98,7 @@ class HealthGateTest {
   void aSecondTryDoesNotCountAsFlapping() {
     for (int i = 0; i < 4; i++) {
       run(1, PASSES);
-      HealthGate proof = services.newHealthGate();
+      HealthGate proof = HealthGate.ofCurrentState(services);
       proof.begin();
       run(0, FAILS);
       run(1, PASSES);
@@ -109,7 +109,7 @@ class HealthGateTest {
   private HealthGate begin() {
     run(1, PASSES);
     clock.advance(Duration.ofMillis(1));
-    HealthGate gate = services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(services);
     gate.begin();
     return gate;
   }
@@ -186,7 +186,7 @@ class HealthGateTest {
     assertThat(poll(gate, 5, PASSES).reason()).isNotEmpty();
     startWithTtl(8082);
     assertThat(gate.result().reason()).isEmpty();
-    assertThat(services.newHealthGate().baseline()).containsEntry("shop/web", 1);
+    assertThat(HealthGate.ofCurrentState(services).baseline()).containsEntry("shop/web", 1);
   }
 
   @Test

@@ -63,8 +63,8 @@ class LargeNodeTest {
     while (port < PassLimiter.MIN_SERVICES + 50) {
       port++;
       services.registrar().register(web("web-" + port, port, false));
-      assertThat(services.start()).isEmpty();
-      wait = services.remaining();
+      assertThat(services.checkLoop().start()).isEmpty();
+      wait = services.checkLoop().remaining();
       if (wait < Duration.ofHours(1).toNanos()) {
         break;
       }
@@ -76,7 +76,7 @@ class LargeNodeTest {
     assertThat(services.registrar().deregister("web-2")).isTrue();
     assertThat(wakeups).hasValue(0);
     now.addAndGet(wait);
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(wakeups).hasValue(1);
   }
 
@@ -84,8 +84,8 @@ class LargeNodeTest {
   void recordsAFailedCheckWhileOtherChangesArePostponed(@TempDir Path folder) {
     LocalServices services = new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI));
     services.registrar().register(Services.web(9999, Services.check("c", CheckKind.TCP, "a:1")));
-    CheckTracker check = services.start().get(0);
-    services.finish(check, CheckResult.of(HealthStatus.PASSING, ""));
+    CheckTracker check = services.checkLoop().start().get(0);
+    services.checkLoop().finish(check, CheckResult.of(HealthStatus.PASSING, ""));
     try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
       assertThat(services.next(new ServiceTags(Map.of("products", "shop"))).all()).isNotEmpty();
       for (int port = 1; port < 300 && record.all().size() == services.size(); port++) {
@@ -95,7 +95,7 @@ class LargeNodeTest {
       assertThat(record.all()).hasSizeLessThan(services.size());
 
       for (int i = 0; i < check.spec.fall(); i++) {
-        services.finish(check, CheckResult.of(HealthStatus.CRITICAL, "refused"));
+        services.checkLoop().finish(check, CheckResult.of(HealthStatus.CRITICAL, "refused"));
       }
       assertThat(services.hasRecordChanged()).isTrue();
       assertThat(record.all()).hasSize(services.size()).anyMatch(ServiceRegistration::down);
@@ -112,8 +112,9 @@ class LargeNodeTest {
           .register(Services.web(port, Services.check("c" + port, CheckKind.TCP, "a:1")));
     }
     now.addAndGet(Duration.ofMinutes(1).toNanos());
-    List<CheckTracker> checks = services.start();
-    checks.forEach(check -> services.finish(check, CheckResult.of(HealthStatus.PASSING, "")));
+    List<CheckTracker> checks = services.checkLoop().start();
+    checks.forEach(
+        check -> services.checkLoop().finish(check, CheckResult.of(HealthStatus.PASSING, "")));
     try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
       assertThat(services.next(new ServiceTags(Map.of("products", "shop"))).all()).isNotEmpty();
       fail(services, checks.get(0));
@@ -131,7 +132,7 @@ class LargeNodeTest {
 
   private static void fail(LocalServices services, CheckTracker check) {
     for (int i = 0; i < check.spec.fall(); i++) {
-      services.finish(check, CheckResult.of(HealthStatus.CRITICAL, "refused"));
+      services.checkLoop().finish(check, CheckResult.of(HealthStatus.CRITICAL, "refused"));
     }
   }
 

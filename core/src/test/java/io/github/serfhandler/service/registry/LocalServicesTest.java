@@ -87,8 +87,8 @@ class LocalServicesTest {
 
   /** Runs the checks that are due, all with this result. */
   private List<CheckTracker> run(CheckResult result) {
-    List<CheckTracker> due = services.start();
-    due.forEach(check -> services.finish(check, result));
+    List<CheckTracker> due = services.checkLoop().start();
+    due.forEach(check -> services.checkLoop().finish(check, result));
     return due;
   }
 
@@ -369,7 +369,7 @@ class LocalServicesTest {
                 false));
     clock.advance(TTL);
     assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(services.services())
         .extracting(ServiceState::status)
         .containsExactly(CRITICAL, PASSING, PASSING);
@@ -447,7 +447,7 @@ class LocalServicesTest {
         .singleElement()
         .matches(one -> one.reason().equals("the check disk of the node fails: full"));
     clock.advance(Duration.ofHours(1));
-    assertThat(first.start()).isEmpty();
+    assertThat(first.checkLoop().start()).isEmpty();
     for (LocalServices node : List.of(first, open(folder))) {
       assertThat(node.nodeChecks()).hasSize(1);
       assertThat(node.services()).hasSize(1);
@@ -726,10 +726,10 @@ class LocalServicesTest {
     assertThat(services.registrar().report("ttl", PASSING, "fine")).isTrue();
     assertThat(services.registrar().report("other", PASSING, "")).isFalse();
     clock.advance(TTL.minusSeconds(1));
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(only().status()).isEqualTo(PASSING);
     clock.advance(Duration.ofSeconds(1));
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(only().status()).isEqualTo(CRITICAL);
     assertThat(only().reason()).isEqualTo("no report for 30s");
     assertThat(services.registrar().report("ttl", PASSING, "back")).isTrue();
@@ -749,18 +749,18 @@ class LocalServicesTest {
     assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     clock.advance(TTL.minusSeconds(1));
     for (int i = 0; i < 3; i++) {
-      assertThat(services.remaining()).isPositive();
+      assertThat(services.checkLoop().remaining()).isPositive();
       clock.advance(Duration.ofMinutes(5));
-      assertThat(services.start()).isEmpty();
+      assertThat(services.checkLoop().start()).isEmpty();
       assertThat(only().status()).isEqualTo(PASSING);
     }
-    assertThat(services.remaining()).isEqualTo(TTL.toNanos());
+    assertThat(services.checkLoop().remaining()).isEqualTo(TTL.toNanos());
     clock.advance(TTL);
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(only().status()).isEqualTo(CRITICAL);
-    assertThat(services.remaining()).isEqualTo(TTL.toNanos());
+    assertThat(services.checkLoop().remaining()).isEqualTo(TTL.toNanos());
     clock.advance(Duration.ofMinutes(5));
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(services.services()).hasSize(1);
   }
 
@@ -773,14 +773,14 @@ class LocalServicesTest {
     LocalServices next = open(folder);
     next.adopt(new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080")));
     clock.advance(TTL.plusSeconds(20));
-    assertThat(next.start()).isEmpty();
+    assertThat(next.checkLoop().start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
     next.registrar().startAcceptingReports();
     clock.advance(TTL.minusSeconds(1));
-    assertThat(next.start()).isEmpty();
+    assertThat(next.checkLoop().start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
     clock.advance(Duration.ofSeconds(1));
-    assertThat(next.start()).isEmpty();
+    assertThat(next.checkLoop().start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(CRITICAL);
   }
 
@@ -790,11 +790,11 @@ class LocalServicesTest {
     services.configure(
         List.of(service("a", "shop", 9, true, ttl("other", TTL, Duration.ofMinutes(1)))));
     clock.advance(TTL);
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     for (int i = 0; i < 2; i++) {
-      assertThat(services.remaining()).isEqualTo(TTL.toNanos());
+      assertThat(services.checkLoop().remaining()).isEqualTo(TTL.toNanos());
       clock.advance(TTL);
-      assertThat(services.start()).isEmpty();
+      assertThat(services.checkLoop().start()).isEmpty();
     }
     assertThat(services.services()).singleElement().matches(one -> one.service().configured());
   }
@@ -980,14 +980,14 @@ class LocalServicesTest {
    */
   private Map<String, String> tagsAfter(LocalServices node, Duration time) {
     clock.advance(time);
-    assertThat(node.start()).isEmpty();
+    assertThat(node.checkLoop().start()).isEmpty();
     // Two rounds are needed, because an alias can refer to another alias.
-    assertThat(node.start()).isEmpty();
+    assertThat(node.checkLoop().start()).isEmpty();
     return node.plan(EMPTY).tags().all();
   }
 
   private static String aliasOf(LocalServices node) {
-    assertThat(node.start()).isEmpty();
+    assertThat(node.checkLoop().start()).isEmpty();
     ServiceState state = node.service("proxy").orElseThrow();
     return state.status() + " " + state.reason();
   }
@@ -1000,19 +1000,21 @@ class LocalServicesTest {
     String proxy = "{'Name': 'proxy', 'Port': 81, 'Check': {'AliasService': 'web'}}";
     node.registrar().register(body(web.replace('\'', '"')));
     node.registrar().register(body(proxy.replace('\'', '"')));
-    node.start().forEach(check -> node.finish(check, CheckResult.of(PASSING, "")));
-    node.seePort(node.checked().get(0), /* isOpen= */ false);
+    node.checkLoop()
+        .start()
+        .forEach(check -> node.checkLoop().finish(check, CheckResult.of(PASSING, "")));
+    node.checkLoop().seePort(node.checked().get(0), /* isOpen= */ false);
     CheckResult refused = new CheckResult(CRITICAL, "refused", "", /* isRefused= */ true);
     for (int run = 0; run < 2; run++) {
       clock.advance(Duration.ofMillis(50));
-      node.start().forEach(check -> node.finish(check, refused));
+      node.checkLoop().start().forEach(check -> node.checkLoop().finish(check, refused));
     }
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
     assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isTrue();
 
     for (int run = 0; run < 4; run++) {
       clock.advance(Duration.ofSeconds(10));
-      node.start().forEach(check -> node.finish(check, refused));
+      node.checkLoop().start().forEach(check -> node.checkLoop().finish(check, refused));
     }
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
     assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isFalse();
@@ -1027,8 +1029,8 @@ class LocalServicesTest {
         .registrar()
         .register(body(json.formatted("b", "b", "a", ", {'TTL': '9s'}").replace('\'', '"')));
     assertThat(services.registrar().report("service:b:2", PASSING, "")).isTrue();
-    assertThat(services.start()).isEmpty();
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
   }
 
@@ -1042,7 +1044,7 @@ class LocalServicesTest {
         .addCheck("", Services.check("alias", CheckKind.ALIAS, "web-80"), Owner.TRUSTED);
     for (HealthStatus status : List.of(CRITICAL, PASSING)) {
       assertThat(services.registrar().report("ttl", status, "")).isTrue();
-      assertThat(services.start()).isEmpty();
+      assertThat(services.checkLoop().start()).isEmpty();
       assertThat(services.services()).extracting(ServiceState::status).containsOnly(status);
     }
   }
@@ -1118,7 +1120,10 @@ class LocalServicesTest {
     first.registrar().register(web(8082));
     finish(first, PASSING);
     clock.advance(Duration.ofMinutes(1));
-    first.start().forEach(check -> first.finish(check, CheckResult.of(CRITICAL, "no")));
+    first
+        .checkLoop()
+        .start()
+        .forEach(check -> first.checkLoop().finish(check, CheckResult.of(CRITICAL, "no")));
     List<Instant> times = first.services().stream().map(ServiceState::since).toList();
     ServiceTags announced = first.plan(EMPTY).tags();
     first.save();
@@ -1217,7 +1222,7 @@ class LocalServicesTest {
     LocalServices second = restarted(first, failed, folder);
     assertThat(second.next(failed).inRotation()).isEmpty();
     CheckResult result = canRun ? CheckResult.of(PASSING, "") : CheckResult.problem("no such host");
-    second.start().forEach(check -> second.finish(check, result));
+    second.checkLoop().start().forEach(check -> second.checkLoop().finish(check, result));
     assertThat(second.next(failed).inRotation()).hasSize(canRun ? 1 : 0);
   }
 
@@ -1282,7 +1287,10 @@ class LocalServicesTest {
       LocalServices second = open(folder);
       second.adopt(announced);
       assertThat(second.plan(announced).tags().entries("svc").isEmpty()).isEqualTo(hasRebooted);
-      second.start().forEach(check -> second.finish(check, CheckResult.of(CRITICAL, "no")));
+      second
+          .checkLoop()
+          .start()
+          .forEach(check -> second.checkLoop().finish(check, CheckResult.of(CRITICAL, "no")));
       assertThat(second.plan(announced).tags().all().containsKey("down")).isEqualTo(hasRebooted);
     }
   }
@@ -1992,7 +2000,7 @@ class LocalServicesTest {
     LocalServices resident = open(folder);
     resident.registrar().register(web(8080, http(1)));
     finish(resident, CRITICAL);
-    assertThat(resident.start()).isEmpty();
+    assertThat(resident.checkLoop().start()).isEmpty();
     runCommand(folder, drainer -> drainer.undrain("shop/web"));
     resident.refresh();
     finish(resident, PASSING);
@@ -2044,8 +2052,8 @@ class LocalServicesTest {
                 "down",
                 "shop/db:1")); // The down tag of shop/db was set manually.
     services.adopt(present);
-    List<CheckTracker> due = services.start();
-    services.finish(due.get(0), CheckResult.of(CRITICAL, "503"));
+    List<CheckTracker> due = services.checkLoop().start();
+    services.checkLoop().finish(due.get(0), CheckResult.of(CRITICAL, "503"));
     services.adopt(new ServiceTags(plan(present)));
     Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     assertThat(DownReasons.parse(services.downReasons()))
@@ -2077,9 +2085,9 @@ class LocalServicesTest {
   }
 
   private static void finish(LocalServices resident, HealthStatus status) {
-    List<CheckTracker> due = resident.start();
+    List<CheckTracker> due = resident.checkLoop().start();
     assertThat(due).hasSize(1);
-    resident.finish(due.get(0), CheckResult.of(status, ""));
+    resident.checkLoop().finish(due.get(0), CheckResult.of(status, ""));
   }
 
   /** Changes the drains as a command does that finds no daemon's socket. */

@@ -57,10 +57,10 @@ class MaskedOutputTest {
       CheckSpec disk =
           RegistrationBody.of("{\"TTL\":\"1h\"}".getBytes(UTF_8)).check("disk", "disk");
       services.registrar().addCheck("", disk, Owner.TRUSTED);
-      HealthGate proof = services.newHealthGate(Set.of(), Map.of());
+      HealthGate proof = new HealthGate(services, Set.of(), Map.of());
       proof.begin();
       assertThat(services.registrar().report(check, status, output)).isTrue();
-      assertThat(services.start()).isEmpty(); // The alias check picks up the new state.
+      assertThat(services.checkLoop().start()).isEmpty(); // The alias check picks up the new state.
       services.adopt(services.plan(TAGS).tags());
 
       List<String> shown = new ArrayList<>();

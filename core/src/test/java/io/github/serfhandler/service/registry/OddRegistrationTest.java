@@ -84,9 +84,12 @@ class OddRegistrationTest {
     int kept = services.services().size();
     for (HealthStatus status : List.of(HealthStatus.PASSING, HealthStatus.CRITICAL)) {
       assertThat(services.registrar().report("honest", status, "\ud800")).isTrue();
-      services.start().forEach(check -> services.finish(check, CheckResult.of(status, "")));
+      services
+          .checkLoop()
+          .start()
+          .forEach(check -> services.checkLoop().finish(check, CheckResult.of(status, "")));
       ServiceTags tags = services.next(TAGS);
-      assertThat(services.remaining()).isNotNegative();
+      assertThat(services.checkLoop().remaining()).isNotNegative();
       assertThat(services.planIn()).isNotNegative();
       assertThat(Node.encodedSize(tags.all())).isLessThanOrEqualTo(Node.MAX_TAG_BYTES);
       assertThat(tags.services("shop/web:80"))
@@ -99,7 +102,7 @@ class OddRegistrationTest {
     services.save();
     assertThat(open(clock, folder).services()).as(body).hasSize(kept + 1);
     clock.advance(Duration.ofDays(400));
-    services.start().forEach(check -> services.finish(check, null));
+    services.checkLoop().start().forEach(check -> services.checkLoop().finish(check, null));
     assertThat(services.services()).hasSizeGreaterThanOrEqualTo(2);
   }
 

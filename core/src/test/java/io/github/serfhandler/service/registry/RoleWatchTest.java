@@ -17,7 +17,7 @@ class RoleWatchTest {
   }
 
   private void seeActive(String... nodes) {
-    boolean unused = node.services.updateCluster("n1", CheckedNode.healthyOn(nodes));
+    boolean unused = node.services.checkLoop().updateCluster("n1", CheckedNode.healthyOn(nodes));
   }
 
   @ParameterizedTest
@@ -59,7 +59,7 @@ class RoleWatchTest {
 
   @Test
   void aSingleFailureEndsQuicklyAndRollsNothingBack() {
-    HealthGate gate = node.services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(node.services);
     gate.begin();
     node.run(1);
     node.respond("FP");

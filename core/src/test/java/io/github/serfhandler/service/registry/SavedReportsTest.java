@@ -174,7 +174,7 @@ class SavedReportsTest {
     report(PASSING, "");
     announce();
     clock.advance(TTL);
-    assertThat(services.start()).isEmpty();
+    assertThat(services.checkLoop().start()).isEmpty();
     restart();
     assertThat(status()).isEqualTo(CRITICAL);
   }

@@ -166,7 +166,10 @@ class SharedAddressTest {
     services.registrar().register(service("a", "'Tags': ['all', 'a'], " + probe("health")));
     services.registrar().register(service("b", "'Tags': ['all', 'b'], " + probe("health")));
     for (int i = 0; i < 2; i++) {
-      services.start().forEach(check -> services.finish(check, CheckResult.of(CRITICAL, "")));
+      services
+          .checkLoop()
+          .start()
+          .forEach(check -> services.checkLoop().finish(check, CheckResult.of(CRITICAL, "")));
       clock.advance(Duration.ofMillis(500));
     }
     assertThat(SharedInstance.tags(instance())).containsExactly("all", "a", "b");
@@ -191,7 +194,10 @@ class SharedAddressTest {
     services.registrar().register(service("a", probe("a")));
     services.registrar().register(service("b", probe("b")));
     clock.advance(Duration.ofMillis(500));
-    services.start().forEach(check -> services.finish(check, CheckResult.of(PASSING, "")));
+    services
+        .checkLoop()
+        .start()
+        .forEach(check -> services.checkLoop().finish(check, CheckResult.of(PASSING, "")));
     assertThat(idsInRotation()).containsExactly("a", "b");
     stop();
     start();

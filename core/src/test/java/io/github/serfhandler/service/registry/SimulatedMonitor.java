@@ -44,13 +44,13 @@ public final class SimulatedMonitor {
   public Map<String, String> step(IntPredicate isOpen) {
     for (Registration one : services.checked()) {
       if (one.service.checks().get(0).isActive()) {
-        services.seePort(one, isOpen.test(one.service.port()));
+        services.checkLoop().seePort(one, isOpen.test(one.service.port()));
       }
     }
-    if (isChanged || services.remaining() <= 0) {
-      for (CheckTracker check : services.start()) {
+    if (isChanged || services.checkLoop().remaining() <= 0) {
+      for (CheckTracker check : services.checkLoop().start()) {
         int port = services.service(check.serviceId).orElseThrow().service().port();
-        services.finish(check, isOpen.test(port) ? PASSED : REFUSED);
+        services.checkLoop().finish(check, isOpen.test(port) ? PASSED : REFUSED);
       }
     }
     if (isChanged || services.planIn() <= 0) {

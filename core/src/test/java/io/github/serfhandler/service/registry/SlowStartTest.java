@@ -53,7 +53,10 @@ class SlowStartTest {
       if (hasTtl) {
         assertThat(services.registrar().report("check", status, "")).isTrue();
       }
-      services.start().forEach(check -> services.finish(check, CheckResult.of(status, "")));
+      services
+          .checkLoop()
+          .start()
+          .forEach(check -> services.checkLoop().finish(check, CheckResult.of(status, "")));
       tags = services.next(tags);
     }
     return !tags.all().containsKey("down");
@@ -109,7 +112,7 @@ class SlowStartTest {
   void aStartInARollingUpdateIsNoOutage(boolean isTtl) {
     startDaemon(isTtl);
     assertThat(isInRotationAfter(PASSING)).isTrue();
-    services.newHealthGate().begin();
+    HealthGate.ofCurrentState(services).begin();
     assertOnlyTheSecondOutageIsDamped();
   }
 

@@ -80,7 +80,7 @@ class SuspicionTest {
   }
 
   private HealthGate failDuringAnUpdate() {
-    HealthGate gate = node.services.newHealthGate();
+    HealthGate gate = HealthGate.ofCurrentState(node.services);
     gate.begin();
     node.run(1);
     node.respond("F");
@@ -108,11 +108,11 @@ class SuspicionTest {
   @Test
   void errorsBeforeThePortClosesArePartOfTheRestart() {
     Registration web = node.services.checked().get(0);
-    node.services.seePort(web, /* isOpen= */ true);
+    node.services.checkLoop().seePort(web, /* isOpen= */ true);
     HealthGate gate = failDuringAnUpdate();
-    node.services.seePort(web, /* isOpen= */ false);
+    node.services.checkLoop().seePort(web, /* isOpen= */ false);
     assertWaits(gate, "R", 25);
-    node.services.seePort(web, /* isOpen= */ true);
+    node.services.checkLoop().seePort(web, /* isOpen= */ true);
     assertWaits(gate, "P", 1);
     assertThat(gate.result()).isEqualTo(HealthGate.Result.HEALTHY);
   }
