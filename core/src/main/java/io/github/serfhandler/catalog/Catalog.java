@@ -344,6 +344,12 @@ public final class Catalog {
     return isAllDown(instances(product, service));
   }
 
+  /** Like {@link #isAllDown(String, String)}, but for at least half of the instances. */
+  public boolean isHalfDown(String product, String service) {
+    Instances found = instances(product, service);
+    return found.down.size() >= Math.max(2, found.up.size());
+  }
+
   /** Returns the instances of a service that are on alive nodes and are not down. */
   public List<Instance> healthy(String product, String service) {
     return Collections.unmodifiableList(instances(product, service).up);
