@@ -149,6 +149,7 @@ public enum ProblemCode {
   SIGNATURE_UNTRUSTED(134, Kind.CONFIG),
   TRUSTED_KEY_INVALID(135, Kind.MACHINE),
   VALUES_NOT_ERASED(136, Kind.CONFIG),
+  CHECK_OVERLOADED(137, Kind.SERVICE),
   EJECTION_INEFFECTIVE(138, Kind.SERVICE),
   ADDRESS_REASSIGNED(139, Kind.NODE),
   REMOVAL_FAILED(140, Kind.NODE);
@@ -189,6 +190,7 @@ public enum ProblemCode {
         || this == EJECTION_INEFFECTIVE
         || this == FAILED_AFTER_CHANGE
         || this == CHECK_UNSTABLE
+        || this == CHECK_OVERLOADED
         || this == MULTIPLE_ACTIVE;
   }
 

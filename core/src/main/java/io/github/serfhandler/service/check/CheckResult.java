@@ -9,23 +9,40 @@ import io.github.serfhandler.client.SafeText;
  * @param output one line that explains the status
  * @param problem why the check could not run, which says nothing about the health of the service;
  *     empty if it ran
- * @param isRefused whether the check failed because a port of this machine refused the connection
+ * @param cause why the check failed, as far as that affects the next runs
  */
-public record CheckResult(HealthStatus status, String output, String problem, boolean isRefused) {
+public record CheckResult(HealthStatus status, String output, String problem, Cause cause) {
   private static final int MAX_OUTPUT = 500;
+
+  /** The kinds of failure that are treated differently. */
+  public enum Cause {
+    /** A port of this machine refused the connection. */
+    REFUSED,
+    TIMEOUT,
+    OTHER
+  }
 
   public CheckResult {
     output = line(output);
     problem = line(problem);
+    cause = status == HealthStatus.CRITICAL ? cause : Cause.OTHER;
   }
 
   public CheckResult(HealthStatus status, String output, String problem) {
-    this(status, output, problem, /* isRefused= */ false);
+    this(status, output, problem, Cause.OTHER);
   }
 
   /** Returns whether the check failed or could not run. */
   boolean fails() {
     return status == HealthStatus.CRITICAL;
+  }
+
+  boolean isRefused() {
+    return cause == Cause.REFUSED;
+  }
+
+  boolean isTimeout() {
+    return cause == Cause.TIMEOUT;
   }
 
   private static String line(String text) {

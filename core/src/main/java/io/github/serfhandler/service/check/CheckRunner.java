@@ -404,7 +404,7 @@ public final class CheckRunner implements Closeable {
                 "cannot open a connection: no local port is free; find the program that uses them with ss -s, or widen net.ipv4.ip_local_port_range"));
         return;
       } else if (address == null && refusal != null) {
-        end(new CheckResult(HealthStatus.CRITICAL, refusal, "", /* isRefused= */ true));
+        end(new CheckResult(HealthStatus.CRITICAL, refusal, "", CheckResult.Cause.REFUSED));
         return;
       } else if (address == null) {
         fail(Objects.requireNonNullElse(failure.getMessage(), "the connection was closed"));
@@ -503,7 +503,7 @@ public final class CheckRunner implements Closeable {
         lookups.getOrDefault(late.host, new HashSet<>()).remove(this);
         connect(knownNames.getOrDefault(late.host, List.of()));
       } else {
-        end(probe.silence(spec.timeout()));
+        end(probe.silence(spec.timeout()), CheckResult.Cause.TIMEOUT);
       }
     }
 
@@ -512,8 +512,12 @@ public final class CheckRunner implements Closeable {
     }
 
     private void end(Verdict verdict) {
+      end(verdict, CheckResult.Cause.OTHER);
+    }
+
+    private void end(Verdict verdict, CheckResult.Cause cause) {
       CheckResult result =
-          CheckResult.of(verdict.status(), CheckSecrets.hide(spec, verdict.text()));
+          new CheckResult(verdict.status(), CheckSecrets.hide(spec, verdict.text()), "", cause);
       if (loopbackResult != null) {
         end(loopbackResult); // At the advertised address, only a refused connection fails the
         // check.

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unless the user has set {@code fall}, a check can fail early: {@link QuickRuns} confirms a
  * closed port, and {@link CheckSchedule} repeats a failed run. {@link FailureTolerance} limits the
- * consequences of such a failure.
+ * consequences of such a failure, and {@link OverloadSigns} keeps it from prolonging an overload.
  *
  * <p>The check of an active/standby service shows the role of its instance, so its first result
  * applies, unless the user has chosen other thresholds.
@@ -49,6 +49,7 @@ public final class CheckTracker {
   public final String serviceId;
   public final CheckSchedule schedule;
   public final CheckLog log = new CheckLog();
+  final OverloadSigns overload = new OverloadSigns();
   private final QuickRuns quickRuns = new QuickRuns();
   private final FailureHistory failures = new FailureHistory();
   private final FailureTolerance tolerance;
@@ -155,6 +156,7 @@ public final class CheckTracker {
     if (spec.isActive()) {
       phase = phase == Phase.PROVISIONAL ? phase : Phase.UNKNOWN;
       failures.clear();
+      overload.clear();
       schedule.restart(now);
     }
   }
@@ -306,7 +308,7 @@ public final class CheckTracker {
   public void scheduleNextRun(long now) {
     if (!schedule.isExtraRun()) {
       schedule.advance(/* isStarting= */ phase != Phase.SETTLED, now);
-      schedule.bringForward(pace(), times.resultAt(), now);
+      schedule.bringForward(pace(now), times.resultAt(), now);
     }
   }
 
@@ -317,24 +319,37 @@ public final class CheckTracker {
    */
   public void request(long now) {
     schedule.request();
-    schedule.bringForward(pace(), times.resultAt(), now);
+    schedule.bringForward(pace(now), times.resultAt(), now);
   }
 
   /** Runs the check now, and every second until its status changes, for at most 10 s. */
   public void expectSwitch(long now) {
     schedule.expectSwitch(now);
-    schedule.bringForward(pace(), times.resultAt(), now);
+    schedule.bringForward(pace(now), times.resultAt(), now);
   }
 
-  private Pace pace() {
+  private Pace pace(long now) {
     if (!mayRunEarly() || !problem.isEmpty()) {
       return Pace.FIXED;
-    } else if (tolerance.reason() == Reason.TRANSIENT) {
-      return oppositeResults > 0 ? Pace.CONFIRMING : Pace.WATCHING;
-    } else if (!isSettledAndHealthy() || failures.hasJustRecovered()) {
+    }
+    boolean isTransient = tolerance.reason() == Reason.TRANSIENT;
+    if (isRecovering() && (isTransient || overload.hasSharedFailure(now))) {
+      return Pace.CONFIRMING;
+    } else if (isTransient) {
+      return overload.hasTimedOutSince(times.resultAt()) ? Pace.REGULAR : Pace.WATCHING;
+    } else if (!isSettledAndHealthy() || failures.hasJustRecovered() || isOverloaded(now)) {
       return Pace.REGULAR;
     }
     return oppositeResults > 0 ? Pace.CONFIRMING : Pace.ON_REQUEST;
+  }
+
+  private boolean isOverloaded(long now) {
+    return mayRunEarly() && !wasUnreachable && overload.isOverloaded(now);
+  }
+
+  /** Returns whether the check fails, but is not critical yet because of an overload. */
+  public boolean isFailingUnderLoad(long now) {
+    return isSettledAndHealthy() && times.isFailing() && isOverloaded(now);
   }
 
   private boolean mayRunEarly() {
@@ -362,16 +377,17 @@ public final class CheckTracker {
 
   /**
    * Returns how much later the same check on another node may detect the same failure, in
-   * nanoseconds: two intervals, plus those that an early failure has saved here. The observed
-   * interval applies if runs take longer than the configured one, and for a TTL check, which
-   * detects any failure within its TTL.
+   * nanoseconds: two intervals, plus those that an early failure has saved here, and the delay
+   * during an overload. The observed interval applies if runs take longer than the configured one,
+   * and for a TTL check, which detects any failure within its TTL.
    */
   public long detectionSpread() {
     long period = spec.period().toNanos();
+    long deferral = isOverloaded(changed) ? OverloadSigns.MIN_FAILING_NANOS : 0;
     long saved = hasFailedEarly ? spec.fall() - 1 : 0;
     return isTtl()
         ? Math.max(Duration.ofSeconds(2).toNanos(), Math.min(period, 2 * times.resultGap()))
-        : (2 + saved) * Math.max(period, times.resultGap());
+        : (2 + saved) * Math.max(period, times.resultGap()) + deferral;
   }
 
   public HealthStatus status() {
@@ -435,6 +451,9 @@ public final class CheckTracker {
 
   private void apply(CheckResult result, Instant time, long now) {
     times.record(result, schedule.startedAt(), now);
+    if (result.isTimeout()) {
+      overload.seeTimeout(now);
+    }
     problem = result.problem();
     if (phase == Phase.PROVISIONAL) {
       phase = Phase.UNKNOWN;
@@ -451,11 +470,13 @@ public final class CheckTracker {
     } else if (isSettledAndHealthy()) {
       failures.passedAfter(oppositeResults);
     }
+    boolean isDeferred =
+        isFailingUnderLoad(now) && times.failingNanos() < OverloadSigns.MIN_FAILING_NANOS;
     if (status == HealthStatus.PENDING
         || !spec.isActive()
         || phase != Phase.SETTLED
         || fails == (status == HealthStatus.CRITICAL)
-        || ++oppositeResults >= threshold(fails)) {
+        || (++oppositeResults >= threshold(fails) && !isDeferred)) {
       set(result.status(), result.output(), time, now);
     } else if (fails
         && status == HealthStatus.PASSING

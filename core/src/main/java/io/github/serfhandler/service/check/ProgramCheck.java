@@ -33,10 +33,14 @@ final class ProgramCheck {
         result.reason()
             + (isWarning && !spec.options().warningFails() ? " (warning)" : "")
             + (output.isEmpty() ? "" : ": " + FailureCause.shorten(output, MAX_OUTPUT));
-    return CheckResult.of(
+    return new CheckResult(
         result.succeeded()
             ? HealthStatus.PASSING
             : isWarning ? HealthStatus.WARNING : HealthStatus.CRITICAL,
-        reason);
+        reason,
+        "",
+        result.end() == ProgramResult.End.TIMED_OUT
+            ? CheckResult.Cause.TIMEOUT
+            : CheckResult.Cause.OTHER);
   }
 }

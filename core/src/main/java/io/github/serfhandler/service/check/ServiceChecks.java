@@ -188,11 +188,21 @@ public final class ServiceChecks {
       isRestarting = isOut || fails;
       return false;
     }
+    if (checks.values().stream().anyMatch(check -> check.overload.hasSharedFailure(now))) {
+      damper.reset();
+      return false;
+    }
     boolean isExpected =
         fails
             && (mayBeTransient()
                 || checks.values().stream().anyMatch(CheckTracker::failsBeforeFirstSuccess));
     return isDamped && damper.update(fails, isExpected, now) && !fails;
+  }
+
+  /** Records that this instance is down together with many others; see {@link OverloadSigns}. */
+  public void seeSharedFailure(long now) {
+    checks.values().forEach(check -> check.overload.seeSharedFailure(now));
+    damper.reset();
   }
 
   /** Returns the nanoseconds until {@link #updateHoldDown} may change without a new result. */

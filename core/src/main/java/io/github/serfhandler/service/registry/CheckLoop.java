@@ -88,6 +88,12 @@ final class CheckLoop {
         }
       }
       isChanged |= announcer.failOpen.update(services.now());
+      for (Registration one : registrations.all()) {
+        if (announcer.failOpen.sharesFailure(one)) {
+          isChanged |= one.checks.isDelayed();
+          one.checks.seeSharedFailure(services.now());
+        }
+      }
       if (isChanged) {
         services.changed();
       }

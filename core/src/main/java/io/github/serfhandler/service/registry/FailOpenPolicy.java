@@ -163,6 +163,13 @@ final class FailOpenPolicy {
     return service.service.isActiveStandby() || failedAlone.contains(service.id());
   }
 
+  /** Returns whether a service is unhealthy or flapping while half of its instances are down. */
+  boolean sharesFailure(Registration service) {
+    return (failingSince.containsKey(service.id()) || service.checks.isDelayed())
+        && !isExcluded(service)
+        && cluster.catalog.isHalfDown(service.resolved().product(), service.resolved().name());
+  }
+
   /** Returns the other healthy instances of the same service. */
   List<Instance> healthyPeers(Registration service) {
     return cluster.healthyPeers(service);

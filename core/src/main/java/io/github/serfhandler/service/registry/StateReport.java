@@ -95,16 +95,28 @@ record StateReport(
         && nodeFailure(one.owner()).isEmpty();
   }
 
-  /** Returns one warning for each healthy service with a check that fails most of its runs. */
+  /** Returns one warning for each healthy service whose check fails mostly, or under load. */
   List<Problem> unstableChecks() {
     Map<String, Problem> found = new TreeMap<>();
     for (Registration one : registrations.checked()) {
       for (CheckTracker check : one.checks.all()) {
         Optional<String> output = check.instability();
-        if (output.isPresent()
-            && one.checks.worst() != HealthStatus.CRITICAL
-            && (one.isNode || (registrations.isEffective(one) && drains.of(one).isEmpty()))) {
-          String name = one.isNode ? "the node" : one.name();
+        if ((output.isEmpty() && !check.isFailingUnderLoad(now))
+            || one.checks.worst() == HealthStatus.CRITICAL
+            || (!one.isNode && (!registrations.isEffective(one) || drains.of(one).isPresent()))) {
+          continue;
+        }
+        String name = one.isNode ? "the node" : one.name();
+        if (output.isEmpty()) {
+          found.putIfAbsent(
+              name,
+              Problem.warning(ProblemCode.CHECK_OVERLOADED, name + " seems to be overloaded")
+                  .because(
+                      "the check %s fails, but the instance stays in rotation for now, because it recently timed out and other instances failed too"
+                          .formatted(check.spec.id()))
+                  .fix("add instances, or reduce the load")
+                  .naming(name));
+        } else {
           found.putIfAbsent(
               name,
               Problem.warning(ProblemCode.CHECK_UNSTABLE, "a check of " + name + " is unstable")

@@ -193,7 +193,7 @@ class CheckRunnerIT {
       assertThat(run(CheckKind.TCP, "127.0.0.1:" + bound.getLocalPort()))
           .isEqualTo(
               new CheckResult(
-                  HealthStatus.CRITICAL, "Connection refused", "", /* isRefused= */ true));
+                  HealthStatus.CRITICAL, "Connection refused", "", CheckResult.Cause.REFUSED));
     }
   }
 
@@ -444,6 +444,17 @@ class CheckRunnerIT {
       isBack.countDown();
       assertThat(await(queued).status()).isEqualTo(HealthStatus.PASSING);
     }
+  }
+
+  @Test
+  void aTimeoutIsDistinguishedFromOtherFailures() throws Exception {
+    Duration timeout = Duration.ofMillis(200);
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String url = "http://127.0.0.1:" + silent.getLocalPort();
+      assertThat(run(timeout, CheckKind.HTTP, url).isTimeout()).isTrue();
+    }
+    assertThat(run(timeout, CheckKind.RUN, "/bin/sleep", "600").isTimeout()).isTrue();
+    assertThat(run(CheckKind.RUN, "/bin/sh", "-c", "exit 2").isTimeout()).isFalse();
   }
 
   /** A lookup keeps its thread after its check has timed out. */

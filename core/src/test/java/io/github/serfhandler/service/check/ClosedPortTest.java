@@ -15,7 +15,7 @@ class ClosedPortTest {
   private static final CheckResult SUCCESS = CheckResult.of(PASSING, "200 OK");
   private static final CheckResult ERROR = CheckResult.of(CRITICAL, "503");
   private static final CheckResult REFUSED =
-      new CheckResult(CRITICAL, "Connection refused", "", /* isRefused= */ true);
+      new CheckResult(CRITICAL, "Connection refused", "", CheckResult.Cause.REFUSED);
 
   private long now;
   private ServiceChecks service = new ServiceChecks(Instant.EPOCH, null, /* isDamped= */ true);

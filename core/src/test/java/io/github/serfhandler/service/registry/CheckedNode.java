@@ -8,6 +8,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckResult.Cause;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -19,11 +20,15 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The node n1 with one instance of shop/web and an HTTP check every 10 s, in simulated time. */
 final class CheckedNode {
   private static final int STEP_MILLIS = 100;
+
+  /** A letter as for {@link #respond(String)}, and the duration of the run. */
+  record Response(char kind, long millis) {}
 
   private long millis;
   final LocalServices services =
@@ -37,7 +42,7 @@ final class CheckedNode {
 
   private final Instance instance;
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
-  private String pattern = "P";
+  private Supplier<Response> application = () -> new Response('P', 0);
   private int position;
   private List<CheckTracker> running = List.of();
   private char response;
@@ -49,11 +54,15 @@ final class CheckedNode {
 
   /** Starts a node whose check has just passed. A {@code fall} of 0 selects the default. */
   CheckedNode(Map<String, String> meta, int fall) {
+    this(meta, fall, 10);
+  }
+
+  CheckedNode(Map<String, String> meta, int fall, int intervalSeconds) {
     String json =
         """
-        {"HTTP": "http://127.0.0.1/", "Interval": "10s", "FailuresBeforeCritical": %d}
+        {"HTTP": "http://127.0.0.1/", "Interval": "%ds", "FailuresBeforeCritical": %d}
         """
-            .formatted(fall);
+            .formatted(intervalSeconds, fall);
     CheckSpec check = new RegistrationBody(JsonValue.parse(json).asObject()).check("c", "");
     services.onChange(() -> {}, () -> {});
     services.configure(
@@ -77,14 +86,25 @@ final class CheckedNode {
 
   /** Sets the responses, which repeat: P passes, F fails, H hangs for 2 s, and R is a refusal. */
   void respond(String responses) {
-    pattern = responses;
     position = 0;
+    respond(
+        () -> {
+          char kind = responses.charAt(position++ % responses.length());
+          return new Response(kind, kind == 'H' ? 2000 : 0);
+        });
+  }
+
+  void respond(Supplier<Response> responses) {
+    application = responses;
+  }
+
+  Member member(String name) {
+    return new Member(name, InetAddress.getLoopbackAddress(), 7946, tags.all(), MemberStatus.ALIVE);
   }
 
   void run(int seconds) {
     for (long end = millis + 1000L * seconds; millis < end; ) {
-      millis += STEP_MILLIS;
-      step();
+      tick();
     }
   }
 
@@ -93,14 +113,18 @@ final class CheckedNode {
     long begin = millis;
     boolean before = isInRotation();
     while (isInRotation() == before && millis - begin < 60_000) {
-      millis += STEP_MILLIS;
-      step();
+      tick();
     }
     return millis - begin;
   }
 
   boolean isInRotation() {
     return !tags.inRotation().isEmpty();
+  }
+
+  void tick() {
+    millis += STEP_MILLIS;
+    step();
   }
 
   private void step() {
@@ -111,14 +135,19 @@ final class CheckedNode {
     if (!due.isEmpty()) {
       runs++;
       running = due;
-      response = pattern.charAt(position++ % pattern.length());
-      responseAt = millis + (response == 'H' ? 2000 : 0);
+      Response next = application.get();
+      response = next.kind();
+      responseAt = millis + next.millis();
     }
     if (responseAt == millis) {
       CheckResult result =
           response == 'P'
               ? CheckResult.of(HealthStatus.PASSING, "200")
-              : new CheckResult(HealthStatus.CRITICAL, "500 dsn=secret", "", response == 'R');
+              : new CheckResult(
+                  HealthStatus.CRITICAL,
+                  "500 dsn=secret",
+                  "",
+                  response == 'R' ? Cause.REFUSED : response == 'H' ? Cause.TIMEOUT : Cause.OTHER);
       running.forEach(check -> services.checkLoop().finish(check, result));
     }
     tags = services.next(tags);

@@ -25,7 +25,7 @@ class HealthGateTest {
   private static final CheckResult FAILS = CheckResult.of(HealthStatus.CRITICAL, "500");
 
   private static final CheckResult REFUSED =
-      new CheckResult(HealthStatus.CRITICAL, "refused", "", true);
+      new CheckResult(HealthStatus.CRITICAL, "refused", "", CheckResult.Cause.REFUSED);
   private static final HealthGate.Result MISSING =
       new HealthGate.Result(false, "shop/web has 0 of 1 instances in rotation", "shop/web");
 

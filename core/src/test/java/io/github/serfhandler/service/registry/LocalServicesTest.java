@@ -1004,7 +1004,7 @@ class LocalServicesTest {
         .start()
         .forEach(check -> node.checkLoop().finish(check, CheckResult.of(PASSING, "")));
     node.checkLoop().seePort(node.checked().get(0), /* isOpen= */ false);
-    CheckResult refused = new CheckResult(CRITICAL, "refused", "", /* isRefused= */ true);
+    CheckResult refused = new CheckResult(CRITICAL, "refused", "", CheckResult.Cause.REFUSED);
     for (int run = 0; run < 2; run++) {
       clock.advance(Duration.ofMillis(50));
       node.checkLoop().start().forEach(check -> node.checkLoop().finish(check, refused));

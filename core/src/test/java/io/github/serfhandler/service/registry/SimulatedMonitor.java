@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 public final class SimulatedMonitor {
   private static final CheckResult PASSED = CheckResult.of(HealthStatus.PASSING, "200");
   private static final CheckResult REFUSED =
-      new CheckResult(HealthStatus.CRITICAL, "connection refused", "", /* isRefused= */ true);
+      new CheckResult(HealthStatus.CRITICAL, "connection refused", "", CheckResult.Cause.REFUSED);
 
   public final LocalServices services;
   private ServiceTags tags;
