@@ -14,7 +14,8 @@ import java.util.stream.IntStream;
  *
  * <ul>
  *   <li>{@linkplain FailureRate#isFarAbove large} in each third of the window. A burst of errors
- *       during a restart is therefore ignored, and so is 2 % against 1 % at any volume.
+ *       during a restart is therefore ignored, and so is 2 % against 1 % at any volume. A third in
+ *       which the peers had no requests proves nothing.
  *   <li>too unlikely to be chance. Five errors in a row mean nothing if the peers fail half of
  *       their requests, but are enough if the peers have failed none of their last 120.
  * </ul>
@@ -86,8 +87,9 @@ final class OutlierDetector {
           && IntStream.range(0, 3)
               .allMatch(
                   i ->
-                      rate.apply(own.third(window, i))
-                          .isFarAbove(peers.third(window, i).withUnanswered()))) {
+                      !peers.third(window, i).equals(RequestCounts.NONE)
+                          && rate.apply(own.third(window, i))
+                              .isFarAbove(peers.third(window, i).withUnanswered()))) {
         return Optional.of(found);
       }
     }

@@ -3,6 +3,7 @@ package io.github.serfhandler.haproxy.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.problem.ProblemCode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -175,5 +176,19 @@ class ServiceTrafficTest {
     assertThat(history.between(940 * second, 1000 * second).succeeded()).isEqualTo(60);
     assertThat(history.between(750 * second, 810 * second).succeeded()).isBetween(45L, 75L);
     assertThat(history.between(0, 600 * second)).isEqualTo(RequestCounts.NONE);
+  }
+
+  @Test
+  void doesNotCompareAnInstanceWithPeersThatWereOutOfRotation() {
+    SimulatedBalancer alone = new SimulatedBalancer(3, 60);
+    alone.outOfRotation.addAll(List.of(1, 2));
+    alone.errors = i -> 0.4;
+    alone.run(60);
+
+    alone.outOfRotation.clear();
+    alone.errors = i -> 0;
+    alone.run(60);
+
+    assertThat(alone.everEjected).isEmpty();
   }
 }
