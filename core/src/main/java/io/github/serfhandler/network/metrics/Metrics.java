@@ -213,7 +213,7 @@ public final class Metrics implements SnapshotListener {
       out.gauge(
           "serf_handler_instances",
           "Instances of the services that this node sees, by state.",
-          all.stream().filter(one -> one.status() == status).count(),
+          (double) all.stream().filter(one -> one.status() == status).count(),
           "product",
           product,
           "service",
@@ -224,7 +224,7 @@ public final class Metrics implements SnapshotListener {
     out.gauge(
         "serf_handler_instances_in_rotation",
         "Instances that the files, DNS and API of this node offer to clients.",
-        all.stream().filter(Verdict::isInRotation).count(),
+        (double) all.stream().filter(Verdict::isInRotation).count(),
         "product",
         product,
         "service",
