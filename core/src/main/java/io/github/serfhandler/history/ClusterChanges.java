@@ -159,7 +159,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
                         ? arrival
                         : switch (last.cause) {
                           case "node", "guard" -> "its node is back";
-                          case "unreachable" -> "it is reachable again";
+                          case "unreachable" -> "it is reachable again, or no other instance is";
                           case "check", "warning" -> "its checks pass";
                           case "weight" -> "its weight is no longer 0";
                           case "tag" -> "it is no longer marked as down";

@@ -342,7 +342,7 @@ class EjectionIT {
   void reportsAnEjectionWithoutEffect(String defaults, String backend) throws Exception {
     backendLines = backend + "\n";
     startAndEjectSticky(COOKIE + defaults);
-    assertThat(stickyRequestsToFaulty(1)).isPositive();
+    assertThat(stickyRequestsToFaulty(3)).isPositive();
     assertThat(problems())
         .containsExactly(ProblemCode.INSTANCE_OUTLIER, ProblemCode.EJECTION_INEFFECTIVE);
     faulty.respondWith(200);

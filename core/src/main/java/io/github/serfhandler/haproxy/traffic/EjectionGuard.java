@@ -96,9 +96,13 @@ final class EjectionGuard {
   }
 
   private boolean haveQueues(List<InstanceTraffic> peers, double seconds, long now) {
-    long queues =
-        peers.stream().filter(one -> usualWait.isExceeded(one.observeAll(now), seconds)).count();
+    long queues = peers.stream().filter(one -> hasQueue(one, seconds, now)).count();
     return queues > 0 && 2 * queues >= peers.size();
+  }
+
+  /** Returns whether requests wait unusually long at an instance, and at least this long. */
+  boolean hasQueue(InstanceTraffic one, double seconds, long now) {
+    return usualWait.isExceeded(one.observeAll(now), seconds);
   }
 
   /** Returns the evidence of an overload as text, while the service backs off. */

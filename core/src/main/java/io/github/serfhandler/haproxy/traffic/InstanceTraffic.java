@@ -51,11 +51,17 @@ final class InstanceTraffic {
   /** Whether the instance responds to nothing, and more requests wait for it than for its peers. */
   boolean isHanging;
 
+  /** Whether the instance responds, but only after a much longer wait than its peers. */
+  boolean hasLongQueue;
+
   /** Runs while the instance is remembered as a cause of its service's failure or overload. */
   final HoldDown impairment = new HoldDown();
 
   /** Why the instance is an outlier; null if it is not one. */
   @Nullable Evidence evidence;
+
+  /** Whether the evidence includes requests that were still waiting. */
+  boolean wasUnanswered;
 
   private long firstVerdictAt;
   long lastVerdictAt;
@@ -118,6 +124,7 @@ final class InstanceTraffic {
     }
     isUsable = false;
     isHanging = false;
+    hasLongQueue = false;
     clear();
   }
 
@@ -155,6 +162,14 @@ final class InstanceTraffic {
    */
   FailureRate sinceFault(long now) {
     return last(Objects.requireNonNull(evidence).seconds() * 2 / 3, usableAt, now).withUnanswered();
+  }
+
+  /** Returns an outlier's requests since just before it was detected, for at most a minute. */
+  FailureRate sinceDetection(long now) {
+    long seconds =
+        (now - firstVerdictAt) / SECOND + Objects.requireNonNull(evidence).seconds() * 2L / 3;
+    return last((int) Math.min(OutlierDetector.LONGEST_WINDOW, seconds), usableAt, now)
+        .withUnanswered();
   }
 
   /** Returns the requests of the sample that has just been recorded. */
@@ -197,6 +212,7 @@ final class InstanceTraffic {
 
   void markOutlier(Evidence found, long now) {
     evidence = found;
+    wasUnanswered = last(found.seconds(), now).unanswered() > 0;
     firstVerdictAt = now;
     verdicts = now - lastVerdictAt > BACKOFF_RESET_NANOS ? 0 : verdicts;
     scheduleTrial(now);
@@ -238,6 +254,8 @@ final class InstanceTraffic {
         quietSince = now;
       }
     } else if (OutlierDetector.failsTrial(observe(now), peers)) {
+      verdicts = isChosen || isSpared ? verdicts : 0; // Its first ejection is still to come.
+
       scheduleTrial(now);
     } else if (age >= MAX_TRIAL_NANOS
         || (age >= MIN_TRIAL_NANOS

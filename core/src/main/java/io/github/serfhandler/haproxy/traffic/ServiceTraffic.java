@@ -45,6 +45,9 @@ public final class ServiceTraffic {
   private static final int MIN_FAILURES = 10;
   private static final int MIN_SILENCE_SECONDS = 10;
 
+  /** Clients begin to give up at this wait, which HAProxy does not notice before it responds. */
+  private static final int LONG_QUEUE_SECONDS = 10;
+
   /** How long the history of an instance is kept while it is out of rotation. */
   private static final long ABSENT_NANOS = 300 * SECOND;
 
@@ -59,6 +62,7 @@ public final class ServiceTraffic {
   private long overloadedAt;
   private long sampledAt;
   private boolean mayEject;
+  private boolean isUnanswered;
   private FailureRate failing = FailureRate.NONE;
   private FailureRate total = FailureRate.NONE;
 
@@ -153,6 +157,11 @@ public final class ServiceTraffic {
     for (InstanceTraffic one : select(one -> one.isUsable)) {
       Observation own = one.observe(now);
       Observation peers = one.isOutlier() ? normal : normal.minus(own);
+      one.hasLongQueue =
+          own.waiting() >= MIN_FAILING_REQUESTS
+              && peers.last().apply(LONG_QUEUE_SECONDS).succeeded() > 0
+              && OutlierDetector.hasBacklog(own, peers)
+              && guard.hasQueue(one, LONG_QUEUE_SECONDS, now);
       one.isHanging = one.isSilent(now) && OutlierDetector.hasBacklog(own, peers);
       if (one.isOutlier()) {
         one.advanceTrial(peers, now);
@@ -204,7 +213,9 @@ public final class ServiceTraffic {
   /** Only then is it worth moving clients that will not return. */
   private boolean servesNobody(InstanceTraffic one, Observation used) {
     Observation own = one.observeAll(sampledAt);
-    return one.sinceFault(sampledAt).share() >= EjectionGuard.BROKEN_SHARE
+    FailureRate rate = one.sinceDetection(sampledAt);
+    return rate.total() >= MIN_FAILING_REQUESTS
+        && rate.share() >= EjectionGuard.BROKEN_SHARE
         && OutlierDetector.detect(own, used.minus(own), /* isSticky= */ true).isPresent();
   }
 
@@ -247,10 +258,10 @@ public final class ServiceTraffic {
                     all.last().apply(seconds).withUnanswered().total() >= MIN_FAILING_REQUESTS)
             .findFirst()
             .orElse(LONGEST_WINDOW);
+    boolean hasStopped = hasStoppedResponding(all, Math.max(window, MIN_SILENCE_SECONDS), now);
+    isUnanswered = hasStopped && all.last().apply(window).unanswered() > 0;
     Function<RequestCounts, FailureRate> failures =
-        hasStoppedResponding(all, Math.max(window, MIN_SILENCE_SECONDS), now)
-            ? RequestCounts::withUnanswered
-            : RequestCounts::forClients;
+        hasStopped ? RequestCounts::withUnanswered : RequestCounts::forClients;
     FailureRate rate = failures.apply(all.last().apply(window));
     boolean isFailing =
         failing.isEmpty()
@@ -336,7 +347,7 @@ public final class ServiceTraffic {
   public synchronized boolean hasVerdict() {
     return !failing.isEmpty()
         || overload != null
-        || !select(one -> one.isOutlier() || one.isHanging).isEmpty();
+        || !select(one -> one.isOutlier() || one.isHanging || one.hasLongQueue).isEmpty();
   }
 
   /** Returns whether a trial has just begun, so that frequent samples would limit its damage. */
@@ -382,13 +393,15 @@ public final class ServiceTraffic {
         now);
   }
 
-  /** Returns one problem for all outliers, and one each if the service is failing or overloaded. */
+  /**
+   * Returns at most one problem each for outliers, long queues, an overload and a failing service.
+   */
   public synchronized List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(0);
     if (!failing.isEmpty()) {
       problems.add(
           Problem.critical(ProblemCode.REQUESTS_FAILING, "most requests to " + service + " fail")
-              .because("HAProxy saw " + failing + " fail")
+              .because("HAProxy saw " + failing + " " + verb(isUnanswered))
               .fix("see the application's log, and check the services that it depends on")
               .naming(service));
     }
@@ -400,6 +413,22 @@ public final class ServiceTraffic {
     if (!outliers.isEmpty()) {
       problems.add(outlierProblem(outliers));
     }
+    List<InstanceTraffic> slow = select(one -> one.hasLongQueue && !one.isOutlier());
+    if (!slow.isEmpty()) {
+      problems.add(
+          Problem.warning(
+                  ProblemCode.INSTANCE_OUTLIER,
+                  "requests to %s queue on %s".formatted(service, nodes(slow)))
+              .because(
+                  "they wait for more than "
+                      + LONG_QUEUE_SECONDS
+                      + " s, far longer than at the peers")
+              .fix(
+                  "see the application's log and weight on "
+                      + nodes(slow)
+                      + ", or use balance: leastconn")
+              .naming(service));
+    }
     return problems;
   }
 
@@ -407,29 +436,38 @@ public final class ServiceTraffic {
     String nodes = nodes(outliers);
     InstanceTraffic worst = outliers.get(0);
     Evidence evidence = Objects.requireNonNull(worst.evidence);
-    long chosen = outliers.stream().filter(one -> one.isChosen).count();
-    String limit =
-        chosen < room()
-            ? "because clients with a cookie would not return"
-            : "so that half of the instances remain";
-    String action =
-        !mayEject
-            ? "ejection is off"
-            : chosen < outliers.size()
-                ? "%d of %d outliers ejected, %s".formatted(chosen, outliers.size(), limit)
-                : "ejected on this load balancer until a retry succeeds";
     return Problem.warning(
             ProblemCode.INSTANCE_OUTLIER, "requests to %s fail on %s".formatted(service, nodes))
         .because(
-            "HAProxy saw %s fail at %s:%d, and %s at its peers (%s)"
+            "HAProxy saw %s %s at %s:%d, and %s at its peers (%s)"
                 .formatted(
                     evidence.own(),
+                    verb(worst.wasUnanswered),
                     worst.instance.node(),
                     worst.instance.port(),
                     evidence.peers().isEmpty() ? "no requests yet" : evidence.peers(),
-                    action))
+                    action(outliers)))
         .fix("see the application's log on " + nodes)
         .naming(service);
+  }
+
+  private static String verb(boolean isUnanswered) {
+    return isUnanswered ? "fail or wait for a response" : "fail";
+  }
+
+  private String action(List<InstanceTraffic> outliers) {
+    long chosen = outliers.stream().filter(one -> one.isChosen).count();
+    if (!mayEject) {
+      return "ejection is off";
+    } else if (chosen == outliers.size()) {
+      return outliers.get(0).isEjected
+          ? "ejected until a retry succeeds"
+          : "it gets new requests as a retry";
+    }
+    return (chosen == 0 ? "not ejected" : chosen + " of " + outliers.size() + " outliers ejected")
+        + (chosen < room()
+            ? ", because clients with a cookie would not return"
+            : ", so that half of the instances remain");
   }
 
   /**

@@ -896,7 +896,7 @@ class AgentHandlersTest {
           }
         });
     queues.answerDrainQueries(query -> Reason.NONE);
-    passed(member("self"), member("web1", "svc=p/web:80"));
+    passed(member("self"), member("web1", "svc=p/web:80", "down=p/web"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     String notYet = "agent not yet: the handler balancer is running or has failed; see the log";
     query(DrainAckQuery.NAME, question);
@@ -922,7 +922,7 @@ class AgentHandlersTest {
           }
         });
     queues.answerDrainQueries(query -> Reason.NONE);
-    passed(member("self", "svc=p/web:80"));
+    passed(member("self", "svc=p/web:80", "down=p/web"));
     query(
         DrainAckQuery.NAME,
         new String(new DrainAckQuery("self", List.of(), false).payload(), UTF_8));

@@ -204,7 +204,7 @@ class EjectionGuardTest {
   @CsvSource({"ROUNDROBIN, 0.6, false", "ROUNDROBIN, 1, true", "FIRST, 1, true"})
   void movesClientsWithCookiesOnlyFromABrokenInstance(
       Balance balance, double share, boolean isEjected) {
-    SimulatedBalancer sticky = new SimulatedBalancer(3, 150);
+    SimulatedBalancer sticky = new SimulatedBalancer(3, 15);
     sticky.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.SHED, 300, 300, 300);
     sticky.balance = balance;
     sticky.hasCookies = true;
@@ -212,9 +212,39 @@ class EjectionGuardTest {
     sticky.run(30);
     sticky.errors = i -> i == 0 ? share : 0;
 
-    sticky.run(15);
+    sticky.run(isEjected ? 15 : 600);
 
     assertThat(sticky.everEjected).hasSize(isEjected ? 1 : 0);
     assertThat(sticky.problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
+  }
+
+  @Test
+  void reportsALongQueueBeforeAnyRequestTimesOut() {
+    SimulatedBalancer slow = new SimulatedBalancer(3, 3);
+    slow.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.QUEUE, 3, 100, 100);
+    slow.run(90);
+    assertThat(slow.problems()).isEmpty();
+
+    slow.rate = 18;
+    slow.run(20);
+    assertThat(slow.failed).isZero();
+    assertThat(slow.traffic.problems()).singleElement().asString().contains("queue on node0");
+
+    slow.rate = 3;
+    slow.run(60);
+    assertThat(slow.problems()).isEmpty();
+  }
+
+  @Test
+  void doesNotCallAnInstanceEjectedDuringItsRetry() {
+    SimulatedBalancer quiet = new SimulatedBalancer(3, 60);
+    quiet.errors = i -> i == 0 ? 1 : 0;
+    quiet.run(6);
+    assertThat(quiet.traffic.problems()).singleElement().asString().contains("ejected");
+
+    quiet.rate = 0;
+    quiet.run(15);
+
+    assertThat(quiet.traffic.problems()).singleElement().asString().doesNotContain("ejected");
   }
 }

@@ -47,7 +47,7 @@ class ServiceTrafficTest {
         .singleElement()
         .hasToString(
             "requests to shop/web fail on node0: HAProxy saw 30 of 30 requests fail at node0:80, and"
-                + " 0 of 60 requests at its peers (ejected on this load balancer until a retry"
+                + " 0 of 60 requests at its peers (ejected until a retry"
                 + " succeeds); see the application's log on node0");
   }
 

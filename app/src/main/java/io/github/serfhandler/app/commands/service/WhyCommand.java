@@ -404,9 +404,9 @@ public final class WhyCommand {
       explain(instances.get(0).title(), instances);
       return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
     }
-    int used = (int) instances.stream().filter(WhyInstance::isUsed).count();
-    long partly = instances.stream().filter(WhyInstance::isPartlyUsed).count();
-    String rest = partly == 0 ? "" : ", and " + partly + " only in some outputs";
+    int used = (int) instances.stream().filter(WhyInstance::isInRotation).count();
+    long partly = used - instances.stream().filter(WhyInstance::isUsed).count();
+    String rest = partly == 0 ? "" : ", but " + partly + " not in all outputs";
     print(service + ": " + new RotationCount(used, instances.size()) + " on this node" + rest);
     Map<List<Step>, List<WhyInstance>> byFault = new LinkedHashMap<>();
     for (WhyInstance one : instances) {

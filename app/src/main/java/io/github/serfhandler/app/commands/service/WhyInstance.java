@@ -387,10 +387,14 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     return worst() != Result.FAIL;
   }
 
-  /** Returns whether some outputs have the instance in rotation and others do not. */
-  boolean isPartlyUsed() {
-    return first(Result.FAIL, true).isPresent()
-        && steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
+  /** Returns whether any output has the instance in rotation. */
+  private boolean isPartlyUsed() {
+    return steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
+  }
+
+  /** Returns whether this node has put the instance in rotation, whatever the outputs do. */
+  boolean isInRotation() {
+    return first(Result.FAIL, false).isEmpty();
   }
 
   /** Returns whether nothing but the zone preference keeps the instance out of rotation. */

@@ -160,7 +160,7 @@ class WhyCommandTest {
     Files.delete(conf.resolve("web.conf"));
     assertThat(out("why shop/web", 1))
         .startsWith(
-            "shop/web: 0 of 2 in rotation on this node, and 2 only in some outputs\n\nshop/web:80 on web1 ");
+            "shop/web: 2 of 2 in rotation on this node, but 2 not in all outputs\n\nshop/web:80 on web1 ");
   }
 
   /** Simulates a full disk, on which the status file keeps its last content. */
