@@ -218,6 +218,12 @@ final class InstanceTraffic {
     scheduleTrial(now);
   }
 
+  /** Starts again with the shortest delay, for an outlier that was only reported until now. */
+  void restartTrials(long now) {
+    verdicts = 0;
+    scheduleTrial(now);
+  }
+
   private void scheduleTrial(long now) {
     isOnTrial = false;
     lastVerdictAt = now;
@@ -254,7 +260,6 @@ final class InstanceTraffic {
         quietSince = now;
       }
     } else if (OutlierDetector.failsTrial(observe(now), peers)) {
-      verdicts = isChosen || isSpared ? verdicts : 0; // Its first ejection is still to come.
 
       scheduleTrial(now);
     } else if (age >= MAX_TRIAL_NANOS

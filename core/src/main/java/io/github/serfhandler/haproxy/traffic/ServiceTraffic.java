@@ -201,9 +201,12 @@ public final class ServiceTraffic {
     List<InstanceTraffic> peers = select(one -> one.isUsable && !one.isOutlier());
     Observation used = sum(used(), one -> one.observeAll(sampledAt));
     for (InstanceTraffic one : outliers) {
-      boolean isCandidate =
-          room > 0 && (affinity != Affinity.COOKIE || one.isChosen || servesNobody(one, used));
+      boolean needsProof = affinity == Affinity.COOKIE && !one.isChosen;
+      boolean isCandidate = room > 0 && (!needsProof || servesNobody(one, used));
       one.isChosen = isCandidate && guard.permits(one, used, peers, sampledAt);
+      if (needsProof && one.isChosen) {
+        one.restartTrials(sampledAt);
+      }
       one.isSpared = isCandidate && !one.isChosen;
       one.isEjected = one.isChosen && one.awaitsTrial();
       room -= one.isChosen ? 1 : 0;
