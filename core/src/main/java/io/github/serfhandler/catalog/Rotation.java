@@ -96,12 +96,15 @@ public record Rotation(
             .filter(one -> known.isHealthy(one) && !seen.failing().contains(one.endpoint()))
             .toList();
     Scope scope =
-        working.stream().filter(guarded::isInOwnZone).count() >= zones.minimum()
+        working.stream().filter(guarded::isInOwnZone).limit(zones.minimum()).count()
+                >= zones.minimum()
             ? Scope.HEALTHY_IN_OWN_ZONE
             : working.isEmpty() ? Scope.ALL : Scope.HEALTHY;
     boolean isFailover =
-        loaded.stream()
-            .anyMatch(one -> isInScope(one, scope, known, guarded) && !guarded.isInOwnZone(one));
+        scope != Scope.HEALTHY_IN_OWN_ZONE
+            && loaded.stream()
+                .anyMatch(
+                    one -> isInScope(one, scope, known, guarded) && !guarded.isInOwnZone(one));
     return new Service(known.retained, unreachable, ejected, scope, isFailover);
   }
 

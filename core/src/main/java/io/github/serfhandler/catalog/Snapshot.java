@@ -75,7 +75,10 @@ public record Snapshot(
     Rotation next = Rotation.of(this, seen, zones);
     Set<String> names = next.services().keySet();
     View used = view.keeping(names, one -> next.verdict(one, this), Verdict::isInRotation);
-    View passing = view.keeping(names, one -> next.verdict(one, this), Verdict::isPassing);
+    View passing =
+        seen.unreachable().isEmpty()
+            ? view
+            : view.keeping(names, one -> next.verdict(one, this), Verdict::isPassing);
     return new Snapshot(self, catalog, used, distances, lost, subscription, passing, next);
   }
 
