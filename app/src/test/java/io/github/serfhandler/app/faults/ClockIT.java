@@ -178,7 +178,11 @@ class ClockIT {
     FakeMember[] members = new FakeMember[4];
     members[0] = self;
     for (int i = 1; i < members.length; i++) {
-      members[i] = FakeMember.named("n" + i).withTag("svc", "p/web:80").withStatus(status);
+      members[i] =
+          FakeMember.named("n" + i)
+              .withAddr("127.0.1." + i)
+              .withTag("svc", "p/web:80")
+              .withStatus(status);
     }
     return members;
   }

@@ -40,7 +40,10 @@ class MembersWarningsIT {
   }
 
   private static FakeMember node(String name) {
-    return FakeMember.named(name).withTag("products", "p").withTag("svc", "p/web:80");
+    return FakeMember.named(name)
+        .withAddr("127.0.0." + name.substring(name.length() - 1))
+        .withTag("products", "p")
+        .withTag("svc", "p/web:80");
   }
 
   @Test
