@@ -47,7 +47,8 @@ final class ScriptedWebServer implements AutoCloseable {
       BufferedReader in =
           new BufferedReader(new InputStreamReader(connection.getInputStream(), US_ASCII));
       String request = in.lines().takeWhile(line -> !line.isEmpty()).toList().get(0);
-      for (String step : request.split(" ", -1)[1].substring(1).split("/", -1)) {
+      // HAProxy 2.6 loses a body that arrives after it has read interim and final headers together.
+      for (String step : request.split(" ", -1)[1].substring(1).split("(?<!00)/|/(?!body)", -1)) {
         switch (step) {
           case "close" -> connection.close();
           case "reset" -> connection.setSoLinger(true, 0);
@@ -65,6 +66,7 @@ final class ScriptedWebServer implements AutoCloseable {
   private static String text(String step) {
     return switch (step) {
       case "body" -> "body";
+      case "200/body", "500/body" -> text(step.substring(0, 3)) + "body";
       case "half" -> "bo";
       case "junk" -> "junk\r\n\r\n";
       case "chunk" -> "HTTP/1.1 200 X\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n";
