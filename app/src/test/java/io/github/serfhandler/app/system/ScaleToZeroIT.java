@@ -86,6 +86,14 @@ class ScaleToZeroIT {
     assertThat(run(first, "status --json").out()).doesNotContain(CODE);
     assertThat(leaveWarnings(first)).isEmpty();
 
+    keeper.signal("STOP");
+    try {
+      assertThat(run(first, "config set jobs queue a=9 --dry-run").err())
+          .doesNotContain("config.keep");
+    } finally {
+      keeper.signal("CONT");
+    }
+
     assertThat(firstDaemon.terminate()).isZero();
     first.kill();
     lb.awaitStatus(first, "failed");

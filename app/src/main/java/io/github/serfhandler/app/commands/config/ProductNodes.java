@@ -360,20 +360,35 @@ public final class ProductNodes {
       if (!untagged.containsKey(product)) {
         survey = askOnly("", others, Duration.ZERO);
       }
-      Set<String> found = survey.responding();
-      survey.statuses.forEach(
-          (node, status) -> {
-            if (!status.more()
-                && status.products().stream().noneMatch(row -> row.product().equals(product))) {
-              found.remove(node);
-            }
-          });
+      Set<String> found = surveyedHolders(product);
       Answers more = ask(key, found.isEmpty() && tagged.isEmpty() ? skipped : found, Duration.ZERO);
       statuses.putAll(more.statuses);
       busy.putAll(more.busy);
     }
     untagged.put(product, statuses.keySet());
     return new Answers(statuses, answers.errors, busy, answers.silent);
+  }
+
+  /** Returns the nodes whose response to the survey does not rule out a product. */
+  private Set<String> surveyedHolders(String product) {
+    Set<String> found = survey.responding();
+    survey.statuses.forEach(
+        (node, status) -> {
+          if (!status.more()
+              && status.products().stream().noneMatch(row -> row.product().equals(product))) {
+            found.remove(node);
+          }
+        });
+    return found;
+  }
+
+  /** Returns the daemons that may store a product, including those that did not respond. */
+  Set<String> possibleHolders(String product) {
+    Set<String> nodes = surveyedHolders(product);
+    nodes.addAll(of(product));
+    nodes.addAll(withUnknownProducts());
+    nodes.retainAll(withDaemon());
+    return nodes;
   }
 
   /** Returns the alive nodes of a product, and those that {@link #withUntagged} has found. */

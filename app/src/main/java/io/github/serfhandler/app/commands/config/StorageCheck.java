@@ -222,10 +222,13 @@ public final class StorageCheck {
             .formatted(product, SafeText.escape(Names.of(down)));
   }
 
-  /** Warns if only ephemeral nodes store a value. Sends nothing. */
+  /** Warns if only ephemeral nodes store a value, and no silent daemon might. Sends nothing. */
   public void warnIfOnlyEphemeral(Update update) {
     Set<String> nodes = before.responding();
-    if (!update.isDeletion() && !nodes.isEmpty() && nodes.stream().allMatch(cluster::isEphemeral)) {
+    if (!update.isDeletion()
+        && !nodes.isEmpty()
+        && nodes.stream().allMatch(cluster::isEphemeral)
+        && cluster.possibleHolders(product).stream().allMatch(cluster::isEphemeral)) {
       Problem problem = EphemeralCopies.problem(product);
       invocation.warnOnce(problem.text() + ": " + problem.reason() + "; " + problem.remedy());
     }
