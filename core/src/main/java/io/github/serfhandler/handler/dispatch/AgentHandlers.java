@@ -497,7 +497,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   /** Writes the status files if something has changed, at most once per second. */
   public void writeStatus() {
     long now = System.nanoTime();
-    if (now - nextStatus >= 0) {
+    // The roles, and thus the handlers, are unknown before the first pass.
+    if (!node.self().name().isEmpty() && now - nextStatus >= 0) {
       nextStatus = now + STATUS_INTERVAL_NANOS;
       writeFiles(/* last= */ false);
     }
