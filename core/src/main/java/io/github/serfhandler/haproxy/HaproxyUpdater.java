@@ -120,8 +120,11 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** Whether the settings allow ejection, and the user's defaults do not take precedence. */
   private volatile boolean isEjecting;
 
-  /** See {@link GracefulOptions#allowsMarkingDown}. */
-  private volatile boolean mayMarkDown;
+  /** The options for the user's defaults; null before the first {@link #update}. */
+  private volatile @Nullable GracefulOptions options;
+
+  /** When {@link #update} last completed. */
+  private volatile long updatedAt;
 
   private @Nullable List<FileFingerprint> defaultsRead;
 
@@ -178,9 +181,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     this.requests = new RequestSampler(settings, socket, nanoTime);
     this.ejected = new EjectedServers(socket);
     this.lost =
-        new LostServers(
-            () -> new GracefulOptions(defaults.flatMap(UserDefaults::read)),
-            LostServers.backgroundProbe());
+        new LostServers(() -> Objects.requireNonNull(options), LostServers.backgroundProbe());
   }
 
   @Override
@@ -212,6 +213,15 @@ public final class HaproxyUpdater implements LiveUpdate {
     return result;
   }
 
+  /** Ends drains and lost connections while {@link #update} waits for a disk or a command. */
+  synchronized void replaceOverdueUpdate() throws LiveUpdateException, InterruptedException {
+    boolean isOverdue = nanoTime.getAsLong() - updatedAt > 2 * DELAY.toNanos();
+    if (isOverdue && applied != null && options != null) {
+      boolean unused =
+          closeLostConnections(updateServers(applied), socket.send("show stat -1 4 -1"));
+    }
+  }
+
   void resumeRequests(HaproxyUpdater earlier) {
     requests.resume(earlier.requests);
   }
@@ -235,8 +245,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     List<FileFingerprint> current = source.fingerprints();
     if (!current.equals(defaultsRead)) {
       defaultsRead = current;
-      GracefulOptions options = new GracefulOptions(source.read());
-      mayMarkDown = options.allowsMarkingDown();
+      options = new GracefulOptions(source.read());
       isEjecting = isEjectionAllowed && defaults.isPresent() && !options.hasObserve();
     }
   }
@@ -275,6 +284,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     String state;
     List<RunningServer> actual;
     UpdatePlan plan;
+    boolean mayMarkDown = options != null && options.allowsMarkingDown();
     long waitedMillis = 0;
     do {
       state = socket.send("show servers state");
@@ -330,11 +340,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     saveProblem = problem;
     String statistics = socket.send("show stat -1 4 -1");
     List<Unreached> unreached = unreached(desired, actual, RuntimeResponses.checks(statistics));
-    if (defaults.isPresent()) {
-      lastConnections = RuntimeResponses.connections(statistics);
-      done.addAll(closeLostConnections(servers.snapshot, desired, actual));
-    }
-    boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty() && !lost.isProbing();
+    boolean isProbing = closeLostConnections(servers, statistics);
+    boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty() && !isProbing;
+    updatedAt = nanoTime.getAsLong();
     return new Result(
         // A reload cannot provide the slots for a snapshot that the file does not have yet.
         !current || (plan.needsReload() && servers.snapshot.equals(snapshot)),
@@ -343,22 +351,26 @@ public final class HaproxyUpdater implements LiveUpdate {
         unreached);
   }
 
-  /** Closes the connections that wait for a lost machine, and returns the commands that ran. */
-  private List<String> closeLostConnections(
-      Snapshot snapshot, List<Backend> desired, List<RunningServer> actual)
+  /** Closes the connections that wait for a lost machine, and returns whether any is suspect. */
+  private synchronized boolean closeLostConnections(Servers servers, String statistics)
       throws LiveUpdateException, InterruptedException {
+    if (defaults.isEmpty()) {
+      return false;
+    }
+    lastConnections = RuntimeResponses.connections(statistics);
     Set<String> generated = new HashSet<>();
-    desired.forEach(backend -> generated.add(backend.name()));
+    servers.desired.forEach(backend -> generated.add(backend.name()));
     List<RunningServer> connected =
-        actual.stream()
+        servers.actual.stream()
             .filter(server -> generated.contains(server.backend()) && hasConnections(server))
             .toList();
     List<String> commands =
-        lost.find(snapshot, connected, nanoTime.getAsLong()).stream()
+        lost.find(servers.snapshot, connected, nanoTime.getAsLong()).stream()
             .map(server -> "shutdown sessions server " + server.path())
             .toList();
     socket.run(commands);
-    return commands;
+    servers.done.addAll(commands);
+    return lost.isProbing();
   }
 
   private boolean hasConnections(RunningServer server) {

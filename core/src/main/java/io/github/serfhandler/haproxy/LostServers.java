@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Finds the servers whose remaining connections wait for a lost machine. Confined to one thread.
+ * Finds the servers whose remaining connections wait for a lost machine. Not thread-safe.
  *
  * <p>Serf also declares a node failed if only its gossip is blocked. A server that has connections
  * but no live node is therefore probed, and is lost only after {@link #SILENCE} without any

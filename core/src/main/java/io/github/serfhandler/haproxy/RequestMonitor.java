@@ -79,6 +79,7 @@ public final class RequestMonitor {
       RequestSampler.Result result = updater.pollRequests();
       result.suspects().forEach(suspects);
       logChanges(file, updater);
+      updater.replaceOverdueUpdate();
       return result.again().toNanos();
     } catch (LiveUpdateException e) {
       return RETRY.toNanos(); // The file's group gets the same error and reports it.

@@ -277,6 +277,22 @@ class EjectionIT {
   }
 
   @Test
+  void endsADrainWithoutAnUpdateOnlyWhenThatIsOverdue() throws Exception {
+    start("", UnaryOperator.identity());
+    Snapshot withoutService =
+        HaproxySnapshots.of(HaproxySnapshots.alive(faulty.host(), faulty.host()));
+    assertThat(updater.updateInMemory(withoutService)).contains("state drain");
+    updater.replaceOverdueUpdate();
+    assertThat(RuntimeResponses.servers(socket.send("show servers state")))
+        .anyMatch(RunningServer::isDrain);
+
+    time.addAndGet(Duration.ofHours(1).toNanos());
+    updater.replaceOverdueUpdate();
+    assertThat(RuntimeResponses.servers(socket.send("show servers state")))
+        .allMatch(RunningServer::isMaint);
+  }
+
+  @Test
   void onlyReportsErrorsThatAllServersShare() throws Exception {
     start("", UnaryOperator.identity());
     servers.forEach(server -> server.respondWith(503));
