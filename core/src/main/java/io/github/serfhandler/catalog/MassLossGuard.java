@@ -70,8 +70,10 @@ import org.jspecify.annotations.Nullable;
  * of the count before the loss replaces one lost instance. The active instance of an active/standby
  * service replaces all others.
  *
- * <p><b>Reachability.</b> This class sees only the members. {@link Reachability} afterwards removes
- * the retained instances to which this node cannot connect.
+ * <p><b>Reachability.</b> Serf reports failures one by one, and may report a dead node last. If
+ * this node can connect to a lost instance but to none of the remaining ones, those count as failed
+ * for the third case. {@link Rotation} afterwards removes the instances to which this node cannot
+ * connect.
  *
  * <p><b>Local services</b> need no evidence; see {@link Own}.
  */
@@ -88,6 +90,7 @@ public final class MassLossGuard {
 
   private final GuardSettings settings;
   private GuardState state;
+  private Reachability seen = Reachability.NONE;
   private List<RetainedInstance> added = List.of();
 
   /**
@@ -173,6 +176,11 @@ public final class MassLossGuard {
     Predicate<RetainedInstance> stays = one -> !nodes.contains(one.instance().node());
     added = added.stream().filter(stays).toList();
     return state.alive().retaining(view.retained().stream().filter(stays).toList());
+  }
+
+  /** Sets the results of this node's connections for the following passes. */
+  public void observe(Reachability connections) {
+    seen = connections;
   }
 
   /** Returns the state that the next pass needs. */
@@ -399,10 +407,9 @@ public final class MassLossGuard {
       List<Instance> more = withoutMoved(one);
       if (!found.isEmpty()) {
         List<Instance> shown = current.instances(one.product(), one.service());
-        boolean isEmpty = shown.isEmpty();
         Evidence evidence =
             new Evidence(
-                isPartitioned || isAlone || (isEmpty && isMassLoss(found)),
+                isPartitioned || isAlone || isMassLoss(found, shown),
                 own.instances().containsAll(shown) && !isOneShot,
                 more.stream().anyMatch(shown::contains));
         found.replaceAll(loss -> retain(loss, evidence));
@@ -582,15 +589,22 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns whether enough instances are unreachable to count as a mass loss. Called for a
-     * service that has no instance left.
+     * Returns whether a service has no usable instance left, and has lost enough for a mass loss.
      */
-    private boolean isMassLoss(List<Loss> lost) {
+    private boolean isMassLoss(List<Loss> lost, List<Instance> remaining) {
+      if (!remaining.isEmpty() && !reachesOnlyLost(lost, remaining)) {
+        return false;
+      }
       long count =
           lost.stream()
               .filter(loss -> loss.cause().isOutOfSight() && (loss.wasRetained() || isRecent(loss)))
               .count();
-      return count >= settings.minimum();
+      return count + remaining.size() >= settings.minimum();
+    }
+
+    private boolean reachesOnlyLost(List<Loss> lost, List<Instance> remaining) {
+      return remaining.stream().allMatch(one -> seen.unreachable().contains(one.endpoint()))
+          && lost.stream().anyMatch(one -> seen.reachable().contains(one.instance().endpoint()));
     }
 
     private boolean isRecent(Loss loss) {

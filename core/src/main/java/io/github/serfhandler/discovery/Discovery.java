@@ -104,6 +104,11 @@ public final class Discovery {
      * @param isMassLoss see {@link MassLossGuard#suspectsMassLoss}
      */
     Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss);
+
+    /** Returns the latest results of the connections during a mass loss. Must not block. */
+    default Reachability connections() {
+      return Reachability.NONE;
+    }
   }
 
   /**
@@ -280,6 +285,7 @@ public final class Discovery {
     Node self = self(agentName, catalog);
     ProductSubscription subscription =
         selection.subscription(catalog, self, by.state().products(), lastProducts);
+    by.observe(sources.selector().connections());
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
     Set<String> reassigned =
         sources.addresses().reassigned(self, catalog, by.state().losses(), isOnce);

@@ -2,6 +2,7 @@ package io.github.serfhandler.discovery;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardSettings;
+import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
@@ -23,13 +24,24 @@ public final class SimulatedDiscovery {
   private Catalog catalog = Catalog.EMPTY;
   private Set<InetSocketAddress> failing = Set.of();
   private View view = View.EMPTY;
+  Reachability connections = Reachability.NONE;
 
   public SimulatedDiscovery(
       String self, ZonePreference zones, Path folder, Clock clock, LongSupplier nanoTime) {
     this.self = self;
     Discovery.Selector selector =
-        (guarded, losses, isMassLoss) ->
-            guarded.select(Reachability.NONE.withFailing(failing), zones);
+        new Discovery.Selector() {
+          @Override
+          public Snapshot select(
+              Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss) {
+            return guarded.select(connections.withFailing(failing), zones);
+          }
+
+          @Override
+          public Reachability connections() {
+            return connections;
+          }
+        };
     Discovery discovery =
         new Discovery(
             folder,

@@ -38,7 +38,8 @@ public final class Sites {
    * active/standby service).
    */
   public static Snapshot of(String description) {
-    List<Member> members = new ArrayList<>(List.of(member("lb", "127.0.0.1", ALIVE, "zone=a")));
+    List<Member> members =
+        new ArrayList<>(List.of(member("lb", "127.0.0.1", ALIVE, "zone=a", "products=shop")));
     Map<String, String> states = new TreeMap<>();
     for (String one : description.split(" +", -1)) {
       String[] parts = (one + ":").split(":", -1);

@@ -95,6 +95,11 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
     return guarded.select(results, zones);
   }
 
+  @Override
+  public Reachability connections() {
+    return monitor.guardResults();
+  }
+
   private boolean mayCheck(String service) {
     return isChecking && uses.map(all -> all.contains(service)).orElse(true);
   }

@@ -187,6 +187,13 @@ public final class ReachabilityMonitor implements AutoCloseable {
     }
   }
 
+  /** Returns the results of the {@link GuardChecks} so far. Does not block. */
+  public Reachability guardResults() {
+    synchronized (guard) {
+      return guard.results();
+    }
+  }
+
   /** Records that a program has looked up an existing service, such as {@code shop/web}. Fast. */
   public void recordLookup(String service) {
     if (services.recordLookup(service)
