@@ -61,6 +61,7 @@ final class RequestGate {
   private final Options options;
   private final Map<String, Long> healthyAt = new HashMap<>();
   private final Map<Integer, FailureRate> seen = new HashMap<>();
+  private final Map<Integer, List<String>> idle = new HashMap<>();
 
   /** The services of the product that have an updated instance. */
   private final Set<String> updatedServices = new HashSet<>();
@@ -101,6 +102,11 @@ final class RequestGate {
   /** Returns the requests that load balancers sent to a batch while it was the current one. */
   FailureRate seen(int number) {
     return seen.getOrDefault(number, FailureRate.NONE);
+  }
+
+  /** Returns the services of a batch whose requests all went to other instances. */
+  List<String> idle(int number) {
+    return idle.getOrDefault(number, List.of());
   }
 
   /** Returns one sentence for each thing that the gate could not verify. */
@@ -174,6 +180,7 @@ final class RequestGate {
                   report
                       .services()
                       .forEach(one -> sums.merge(one.service(), one, RequestReport::plus)));
+      findIdle();
       findOutages();
       reports.forEach(
           (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
@@ -191,6 +198,28 @@ final class RequestGate {
         waits.add("waiting for the report of HAProxy on " + Names.of(awaited));
       }
       return waits.isEmpty() ? "" : waits.get(0);
+    }
+
+    /** The requests to a node's other services say nothing about a service that got none. */
+    private void findIdle() {
+      Set<String> aliases = new HashSet<>();
+      reports.values().forEach(report -> aliases.addAll(report.idle()));
+      sums.values().stream()
+          .filter(sum -> !sum.warm().isEmpty())
+          .forEach(sum -> aliases.remove(TrafficQuery.alias(sum.service())));
+      List<String> services =
+          rollout
+              .services(batch.nodes)
+              .distinct()
+              .filter(name -> aliases.contains(TrafficQuery.alias(name)))
+              .sorted()
+              .toList();
+      idle.put(batch.number, services);
+      if (!services.isEmpty()) {
+        unverified.add(
+            "requests to %s were not verified on %s, because HAProxy sent them only to other instances, as with sticky clients or prefer_zone; test such instances with --verify"
+                .formatted(Names.of(services), Names.of(batch.nodes)));
+      }
     }
 
     private void findOutages() {

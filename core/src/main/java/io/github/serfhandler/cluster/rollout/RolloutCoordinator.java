@@ -354,6 +354,11 @@ public final class RolloutCoordinator {
     return requestGate.seen(batch.number());
   }
 
+  /** Returns the services of a batch whose requests all went to other instances. */
+  public List<String> idleServices(Rollout.Batch batch) {
+    return requestGate.idle(batch.number());
+  }
+
   /** Returns what the batches have verified. */
   public Verification verification() {
     return Verification.of(rollout, requestGate, options);

@@ -78,6 +78,7 @@ final class BatchComparison {
   private final List<Regression> found = new ArrayList<>();
   private Finding worst = Finding.NONE;
   private FailureRate seen = FailureRate.NONE;
+  private boolean isBatchUsed;
 
   /**
    * Groups the instances, and lets them {@linkplain InstanceTraffic#follow follow} the update.
@@ -122,6 +123,11 @@ final class BatchComparison {
     instances.forEach(one -> one.follow(times, now));
     if (batch.equals(current)) {
       seen = seen.plus(Baseline.sum(instances, batch.stagedAt, now).completed());
+      // Earlier requests may have reached the old version, and a sample covers a second.
+      long healthyAt = batch.warmAt - TrafficQuery.WARM_UP.toNanos() + SECOND;
+      isBatchUsed |=
+          now - healthyAt > 0
+              && !Baseline.sum(instances, healthyAt, now).withUnanswered().isEmpty();
     }
     if (!past.wasOutlier()) {
       Group group = updated.computeIfAbsent(batch, first -> new Group());
@@ -184,6 +190,17 @@ final class BatchComparison {
                 batch.last(seconds).completed(),
                 baseline.reference(Effect.ERRORS, batch.past),
                 last(outsideBatch(), seconds).completed()));
+  }
+
+  /** Returns whether the load balancer knows an instance of the current batch. */
+  boolean hasBatch() {
+    return updated.containsKey(current);
+  }
+
+  /** Returns whether only other instances get requests, as with sticky cookies after a drain. */
+  boolean isBatchIdle() {
+    int seconds = (int) (RequestHistory.within(now - current.stagedAt) / SECOND);
+    return !isBatchUsed && !last(outsideBatch(), seconds).withUnanswered().isEmpty();
   }
 
   /** Returns the worst regression of each kind. */

@@ -18,6 +18,8 @@ import java.util.stream.Stream;
  * @param canaries before the first batch, some nodes of each service that get requests
  * @param seen the requests to all services of the batch since it applied the version
  * @param services the counts of the batch, which can be added to those of other load balancers
+ * @param idle the aliases of the services that have requests, but none at the batch since it became
+ *     healthy; earlier releases send none
  * @param isComplete whether all regressions and services have fitted
  */
 public record TrafficReport(
@@ -26,24 +28,28 @@ public record TrafficReport(
     FailureRate seen,
     List<Regression> regressions,
     List<RequestReport> services,
+    List<String> idle,
     boolean isComplete) {
   public static final TrafficReport NONE = of(List.of());
 
   /** The number of canaries that fit into a response. */
   static final int MAX_CANARIES = 100;
 
+  private static final int MAX_IDLE = 20;
+
   /** The room for rows, besides the other fields, the node's name and Serf's header. */
   private static final int MAX_BYTES = 700;
 
   public TrafficReport {
     canaries = List.copyOf(canaries);
+    idle = idle.stream().distinct().limit(MAX_IDLE).toList();
     regressions = regressions.stream().sorted(Regression.WORST_FIRST).toList();
     services = services.stream().sorted(RequestReport.WORST_FIRST).toList();
   }
 
   /** Converts the response of an earlier release to a {@link RequestQuery}. */
   public static TrafficReport of(List<RequestReport> services) {
-    return new TrafficReport(0, List.of(), seen(services), List.of(), services, true);
+    return new TrafficReport(0, List.of(), seen(services), List.of(), services, List.of(), true);
   }
 
   static FailureRate seen(List<RequestReport> services) {
@@ -53,14 +59,18 @@ public record TrafficReport(
   /** Returns the payload that {@link #parse} reads. */
   public byte[] payload() {
     List<JsonValue> counts = services.stream().map(RequestReport::json).toList();
+    JsonObject.Builder json = JsonObject.builder();
+    int room = MAX_BYTES;
+    if (!idle.isEmpty()) {
+      room -= size(json.put("idle", String.join("", idle)).build());
+    }
     List<JsonValue> worse =
         fitting(
             regressions.stream().map(Regression::json).toList(),
-            MAX_BYTES - (counts.isEmpty() ? 0 : size(counts.get(0))));
+            room - (counts.isEmpty() ? 0 : size(counts.get(0))));
     List<JsonValue> rows =
-        fitting(counts, MAX_BYTES - worse.stream().mapToInt(TrafficReport::size).sum());
-    return JsonObject.builder()
-        .put("known", known)
+        fitting(counts, room - worse.stream().mapToInt(TrafficReport::size).sum());
+    return json.put("known", known)
         .put("canaries", String.join("", canaries))
         .put("failed", seen.failed())
         .put("total", seen.total())
@@ -100,6 +110,7 @@ public record TrafficReport(
             .flatMap(row -> Regression.parse(row).stream())
             .toList(),
         rows(json.required("counts"), RequestReport.FIELDS).map(RequestReport::parseRow).toList(),
+        json.member("idle").map(TrafficQuery::aliases).orElse(List.of()),
         json.required("all").asBoolean());
   }
 

@@ -71,7 +71,13 @@ public final class UpdateWatches {
       TrafficQuery query, List<ServiceTraffic> services, long now) {
     if (query.batch() == 0) {
       return new TrafficReport(
-          0, canaries(query, services, now), FailureRate.NONE, List.of(), List.of(), true);
+          0,
+          canaries(query, services, now),
+          FailureRate.NONE,
+          List.of(),
+          List.of(),
+          List.of(),
+          true);
     }
     watches
         .values()
@@ -83,6 +89,7 @@ public final class UpdateWatches {
     }
     List<Regression> regressions = new ArrayList<>();
     List<RequestReport> reports = new ArrayList<>();
+    List<String> idle = new ArrayList<>();
     for (ServiceTraffic service : services) {
       service.inspect(
           instances -> {
@@ -103,6 +110,12 @@ public final class UpdateWatches {
                       query,
                       now);
               comparison.report().ifPresent(reports::add);
+              if (comparison.isBatchIdle()) {
+                // Only the coordinator knows whether the batch runs an instance that was never
+                // used.
+                idle.add(
+                    comparison.hasBatch() ? 0 : idle.size(), TrafficQuery.alias(service.service()));
+              }
               comparison.regressions().stream()
                   .filter(one -> isOfProduct(service, query) || !one.isServiceWide())
                   .forEach(regressions::add);
@@ -113,7 +126,7 @@ public final class UpdateWatches {
       watches.remove(query.update());
     }
     return new TrafficReport(
-        watch.known, List.of(), TrafficReport.seen(reports), regressions, reports, true);
+        watch.known, List.of(), TrafficReport.seen(reports), regressions, reports, idle, true);
   }
 
   private static boolean isOfProduct(ServiceTraffic service, TrafficQuery query) {

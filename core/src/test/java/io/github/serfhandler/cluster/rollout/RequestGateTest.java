@@ -421,4 +421,35 @@ class RequestGateTest {
         .anyMatch(batch -> batch.nodes().size() > TrafficQuery.MAX_NODES);
     assertThat(named).hasSize(200);
   }
+
+  /** The canary serves requests until it is drained, and its sticky clients do not return. */
+  @ParameterizedTest
+  @CsvSource({"30, true, true", "30, false, false", "0, true, false"})
+  void namesAServiceWhoseRequestsAvoidTheCanary(int rate, boolean isSticky, boolean isNamed)
+      throws Exception {
+    start(3, rate);
+    SimulatedBalancer other = new SimulatedBalancer("shop/other", 3, 300);
+    balancer.errors =
+        instance -> {
+          if (isSticky && isUpdated(instance) && cluster.tried.size() == 1) {
+            balancer.outOfRotation.add(instance);
+          }
+          return 0;
+        };
+    host.balancer =
+        query -> {
+          other.runTo(cluster.now);
+          return Optional.of(
+              watches.report(query, List.of(balancer.traffic, other.traffic), cluster.now));
+        };
+    RolloutCoordinator coordinator = update();
+    Rollout.Batch canary = coordinator.rollout().batches().get(0);
+    assertThat(coordinator.rollout().failure()).isEmpty();
+    assertThat(coordinator.requests(canary).total()).isPositive();
+    assertThat(coordinator.idleServices(canary)).hasSize(isNamed ? 1 : 0);
+    assertThat(coordinator.verification().gaps())
+        .hasSize(isNamed ? 1 : 0)
+        .allMatch(
+            gap -> gap.contains("shop/service0 were not verified on " + canary.nodes().get(0)));
+  }
 }

@@ -76,13 +76,15 @@ class RolloutMessageSizeTest {
               rate,
               rate));
     }
+    List<String> idle = regressions.stream().map(Regression::node).toList();
     byte[] payload =
-        new TrafficReport(1000, List.of(), rate, regressions, services, true).payload();
+        new TrafficReport(1000, List.of(), rate, regressions, services, idle, true).payload();
     assertThat(payload).hasSizeLessThan(RESPONSE_BYTES);
     TrafficReport report = TrafficReport.parse(payload);
     assertThat(report.isComplete()).isFalse();
     assertThat(report.regressions()).startsWith(regressions.get(700));
     assertThat(report.services()).startsWith(services.get(800));
+    assertThat(report.idle()).isEqualTo(idle.subList(0, 20));
   }
 
   @Test

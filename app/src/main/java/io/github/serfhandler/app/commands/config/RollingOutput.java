@@ -137,15 +137,17 @@ final class RollingOutput implements RolloutCoordinator.Observer {
               .put("verified", isUsed);
       print(batch.doubt().isEmpty() ? line : line.put("reason", batch.doubt()));
     } else {
+      List<String> idle = lead.idleServices(batch);
       String doubt = batch.doubt().isEmpty() ? "" : "; however, " + batch.doubt();
       printBatch(
           batch.number(),
           nodes,
-          "%s after %d s%s%s"
+          "%s after %d s%s%s%s"
               .formatted(
                   isUsed ? passed(lead.verification()) : "stored, with no known reader,",
                   seconds,
                   requests.isEmpty() ? "" : ", " + requests + " failed",
+                  idle.isEmpty() ? "" : ", but no requests to " + Names.of(idle),
                   doubt));
     }
   }
