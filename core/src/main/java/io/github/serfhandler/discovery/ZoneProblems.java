@@ -1,5 +1,6 @@
 package io.github.serfhandler.discovery;
 
+import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Rotation;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.ZonePreference;
@@ -9,6 +10,8 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reports failovers to other zones, and a {@link ZonePreference} that has no effect. Thread-safe.
@@ -19,18 +22,30 @@ public final class ZoneProblems implements SnapshotListener {
 
   private volatile List<Problem> failovers = List.of();
   private volatile List<Problem> unused = List.of();
+  private volatile Set<Instance> targets = Set.of();
 
   @Override
   public void read(Snapshot snapshot) {
     if (!snapshot.rotation().zones().services().isEmpty()) {
       failovers = findFailovers(snapshot);
       unused = findUnused(snapshot);
+      targets =
+          failedOver(snapshot).stream()
+              .map(name -> name.split("/", 2))
+              .flatMap(name -> snapshot.view().instances(name[0], name[1]).stream())
+              .filter(one -> !snapshot.isInOwnZone(one))
+              .collect(Collectors.toSet());
     }
   }
 
   /** Returns a note if this node uses other zones for some services. */
   public List<Problem> failovers() {
     return failovers;
+  }
+
+  /** Returns the instances that this node uses only because of a failover. */
+  public Set<Instance> targets() {
+    return targets;
   }
 
   /** Returns a problem if this node has no zone, or does not see a listed service. */

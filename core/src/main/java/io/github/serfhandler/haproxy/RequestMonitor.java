@@ -112,6 +112,14 @@ public final class RequestMonitor {
     return updaters.values().stream().flatMap(updater -> updater.problems().stream()).toList();
   }
 
+  /** Returns the {@link ServiceTraffic#failoverProblem} of each service. */
+  public List<Problem> failoverProblems(Set<Instance> targets) {
+    long now = System.nanoTime();
+    return targets.isEmpty()
+        ? List.of()
+        : services().flatMap(one -> one.failoverProblem(targets::contains, now).stream()).toList();
+  }
+
   private synchronized void updateEjections() {
     Map<String, Set<InetSocketAddress>> next =
         services()

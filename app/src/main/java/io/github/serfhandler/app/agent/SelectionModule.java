@@ -63,6 +63,8 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
     ZoneProblems problems = new ZoneProblems();
     registry.listen(Stage.COMPLETENESS, problems);
     registry.report(Duration.ZERO, problems::failovers);
+    registry.report(
+        Duration.ZERO, () -> context.state().requests().failoverProblems(problems.targets()));
     registry.report(context.timing().restartGrace(), problems::unused);
     registry.housekeeping.add(this::update);
     // Ejections end with the daemon.

@@ -95,6 +95,17 @@ final class EjectionGuard {
     return true;
   }
 
+  /** Returns the evidence that some instances cannot serve their requests, if there is any. */
+  Optional<String> strain(List<InstanceTraffic> some, long now) {
+    FailureRate rate = Baseline.sum(some, now - LOAD_WINDOW * SECOND, now).completed();
+    if (rate.failed() >= MIN_REQUESTS && rate.share() >= STRAINED_SHARE) {
+      return Optional.of(rate + " fail");
+    }
+    return haveQueues(some, PILE_UP_SECONDS, now)
+        ? Optional.of("requests queue")
+        : Optional.empty();
+  }
+
   private boolean haveQueues(List<InstanceTraffic> peers, double seconds, long now) {
     long queues = peers.stream().filter(one -> hasQueue(one, seconds, now)).count();
     return queues > 0 && 2 * queues >= peers.size();

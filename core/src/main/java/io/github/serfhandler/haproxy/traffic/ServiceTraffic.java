@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -238,6 +239,27 @@ public final class ServiceTraffic {
     }
   }
 
+  /**
+   * Returns a warning if the other zones cannot serve the requests of a zone failover.
+   *
+   * @param isTarget whether an instance gets requests only because of a failover
+   */
+  public synchronized Optional<Problem> failoverProblem(Predicate<Instance> isTarget, long now) {
+    List<InstanceTraffic> targets =
+        select(one -> one.isUsable && !one.isOutlier() && isTarget.test(one.instance));
+    return guard
+        .strain(targets, now)
+        .filter(any -> overload == null)
+        .map(
+            found ->
+                Problem.warning(
+                        ProblemCode.SERVICE_OVERLOADED,
+                        service + " seems overloaded after a zone failover")
+                    .because("HAProxy saw " + found + " on " + nodes(targets))
+                    .fix("restore the instances in this node's zone, or add instances")
+                    .naming(service));
+  }
+
   private static String nodes(List<InstanceTraffic> some) {
     return Names.of(some.stream().map(one -> one.instance.node()).distinct().sorted().toList());
   }
@@ -281,6 +303,9 @@ public final class ServiceTraffic {
           tryIdlePeers(one, new Evidence(rate, FailureRate.NONE, window), now);
           failing = one.isEjected && !wasFailing ? FailureRate.NONE : failing;
         }
+      } else if (one.impairment.isActive(now)
+          && 3 * one.last(window, now).completed().share() > 1) {
+        one.impairment.start(now); // A failback would only cause the next failover.
       }
     }
   }
