@@ -116,7 +116,8 @@ public record ConsumerReport(
   boolean isDisputedBy(Collection<ConsumerReport> consumers) {
     return reached > 0
         && !unreached.isEmpty()
-        && (!omitsNodes || consumers.stream().anyMatch(ConsumerReport::reachesAll))
+        && (!omitsNodes
+            || consumers.stream().anyMatch(user -> user.reached > 0 && user.reachesAll()))
         && unreached.keySet().stream()
             .allMatch(name -> consumers.stream().anyMatch(user -> user.reaches(name)));
   }

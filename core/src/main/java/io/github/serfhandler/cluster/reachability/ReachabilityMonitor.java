@@ -294,7 +294,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       }
     }
     for (ConsumerReport use : uses) {
-      if (use.reachesAll() && logged.containsKey(use.service())) {
+      if (use.reached() > 0 && use.reachesAll() && logged.containsKey(use.service())) {
         log.log(Level.INFO, "this node reaches all instances of " + use.service() + " again");
       }
     }

@@ -278,7 +278,8 @@ final class ReachabilityTracker {
         absent.put(gone.target(), new Absent(gone, now));
       }
     }
-    if (states.isEmpty()) {
+    // A service that fails open has nothing to probe, but this node still consumes it.
+    if (states.isEmpty() && instances.stream().noneMatch(one -> one.source().down())) {
       targets.remove(service);
     } else {
       targets.put(service, new ServiceTargets(instances, states));

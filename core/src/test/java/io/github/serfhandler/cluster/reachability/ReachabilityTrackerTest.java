@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
@@ -326,5 +327,15 @@ public class ReachabilityTrackerTest {
     follow(HAPROXY, web(1), web(2), web(3));
     reach.balancerFailures(List.of(lostByBalancer("web1"), lostByBalancer("web2")), now);
     assertThat(use().unreached()).containsOnlyKeys("web1", "web2");
+  }
+
+  @Test
+  void remainsAConsumerOfAServiceThatFailsOpen() {
+    Catalog catalog = Catalog.of(List.of(web(1, "svc=shop/web:80", "down=shop/web")));
+    View open = catalog.view(ProductSubscription.of(List.of("shop"), List.of())).withDown();
+    reach.updateTargets(
+        new Snapshot("lb1", catalog, open, Map.of()), Map.of("shop/web", NGINX), now);
+    assertThat(run(60)).isEmpty();
+    assertThat(use()).isEqualTo(reached("nginx", 0));
   }
 }
