@@ -118,6 +118,7 @@ public final class WhyCommand {
               .forEach(problem -> command.warnings.add(problem.toString()));
         }
       }
+      command.warnOfOmittedProblems();
       command.warnings.stream().distinct().forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
       if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
@@ -258,6 +259,15 @@ public final class WhyCommand {
     return reported;
   }
 
+  private void warnOfOmittedProblems() throws InterruptedException {
+    for (Problem one : allProblems()) {
+      // A gossip overload replaces the problem of a truncated response.
+      if (one.code() == ProblemCode.MORE_PROBLEMS || one.code() == ProblemCode.GOSSIP_OVERLOADED) {
+        warnings.add("problems of this service may be missing: " + one.because(""));
+      }
+    }
+  }
+
   /** Returns the problems of the node in question, or of all nodes. */
   private List<Problem> problems() throws InterruptedException {
     return allProblems().stream()
@@ -349,7 +359,11 @@ public final class WhyCommand {
   private List<Problem> problemsInRotation(String service) throws InterruptedException {
     return allProblems().stream()
         .filter(one -> one.about().equals(service))
-        .filter(one -> one.code().isIndependentOfRotation())
+        // A full response has no room for the codes of its last problems.
+        .filter(
+            one ->
+                one.code().isIndependentOfRotation()
+                    || (one.code() == ProblemCode.OTHER && one.kind() == Problem.Kind.SERVICE))
         .toList();
   }
 

@@ -315,4 +315,29 @@ class WhyCommandTest {
     Path settings = Files.writeString(conf.resolve("settings.yml"), "uses: []\n");
     assertThat(out("why shop/web web1 --config=" + settings, 0)).doesNotContain("cannot connect");
   }
+
+  @Test
+  void saysThatAResponseWasTruncatedAndShowsProblemsWithoutACode() throws Exception {
+    String status =
+        """
+        {"version": "1", "keys": {}, "others": 4,
+         "problems": [["warning", "service", "requests fail", "", "", "shop/web", 0]]}
+        """;
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          if (exchange.request().field("Name").equals("node_status")) {
+            exchange.reply(Records.response("web2", status.getBytes(UTF_8)));
+          }
+          exchange.reply(Records.done());
+        });
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
+      assertThat(lock).isNotNull();
+      assertThat(run("why shop/web").out()).contains("web2: requests fail");
+      for (String rest : List.of("", " web1", " --format=json")) {
+        assertThat(run("why shop/web" + rest).err()).contains("may be missing: web2: ");
+      }
+    }
+  }
 }
