@@ -120,6 +120,12 @@ public final class RequestMonitor {
         : services().flatMap(one -> one.failoverProblem(targets::contains, now).stream()).toList();
   }
 
+  /** Returns whether successful requests show that a problem of an earlier process has ended. */
+  public boolean disproves(Problem saved) {
+    long now = System.nanoTime();
+    return services().anyMatch(service -> service.disproves(saved, now));
+  }
+
   private synchronized void updateEjections() {
     Map<String, Set<InetSocketAddress>> next =
         services()

@@ -160,7 +160,12 @@ public final class ChangeRecorder {
         (text, one) -> {
           if (!next.containsKey(text)
               && next.values().stream().noneMatch(other -> replaces(other, one))) {
-            add(Kind.SOLVED, one, " – resolved");
+            next.values().stream()
+                .filter(other -> supersedes(other, one))
+                .findFirst()
+                .ifPresentOrElse(
+                    other -> add(Kind.PROBLEM, one, " – superseded: " + other.text()),
+                    () -> add(Kind.SOLVED, one, " – resolved"));
           }
         });
     next.forEach(
@@ -174,6 +179,15 @@ public final class ChangeRecorder {
           }
         });
     problems = next;
+  }
+
+  /** Returns whether an outlier has become part of a problem of its whole service. */
+  private static boolean supersedes(Problem next, Problem old) {
+    return old.code() == ProblemCode.INSTANCE_OUTLIER
+        && next.about().equals(old.about())
+        && (next.code() == ProblemCode.REQUESTS_FAILING
+            || (next.code() == ProblemCode.SERVICE_OVERLOADED
+                && next.instances().stream().anyMatch(old.instances()::contains)));
   }
 
   private boolean replaces(Problem next, Problem old) {

@@ -32,6 +32,8 @@ import java.util.TreeSet;
  * @param nodes the affected nodes; empty if the problem concerns the whole cluster
  * @param since when the problem was detected, in milliseconds since 1970; 0 if unknown
  * @param code the stable name by which programs recognise the problem
+ * @param instances the outliers of the service, as {@code NODE:PORT}; may be incomplete if another
+ *     node reports them
  */
 public record Problem(
     Severity severity,
@@ -42,7 +44,8 @@ public record Problem(
     String about,
     List<String> nodes,
     long since,
-    ProblemCode code) {
+    ProblemCode code,
+    List<String> instances) {
 
   /** The severity of a problem, from worst to least. */
   public enum Severity {
@@ -90,6 +93,21 @@ public record Problem(
 
   public Problem {
     nodes = List.copyOf(nodes);
+    instances = List.copyOf(instances);
+  }
+
+  /** Creates a problem that names no instances. */
+  public Problem(
+      Severity severity,
+      Kind kind,
+      String text,
+      String reason,
+      String remedy,
+      String about,
+      List<String> nodes,
+      long since,
+      ProblemCode code) {
+    this(severity, kind, text, reason, remedy, about, nodes, since, code, List.of());
   }
 
   /** Creates a problem with the code {@link ProblemCode#OTHER}. */
@@ -142,28 +160,33 @@ public record Problem(
 
   /** Returns a copy with the given reason. */
   public Problem because(String why) {
-    return new Problem(severity, kind, text, why, remedy, about, nodes, since, code);
+    return new Problem(severity, kind, text, why, remedy, about, nodes, since, code, instances);
   }
 
   /** Returns a copy with the given remedy. */
   public Problem fix(String what) {
-    return new Problem(severity, kind, text, reason, what, about, nodes, since, code);
+    return new Problem(severity, kind, text, reason, what, about, nodes, since, code, instances);
   }
 
   /** Returns a copy that concerns the named service, node, key or file. */
   public Problem naming(String name) {
-    return new Problem(severity, kind, text, reason, remedy, name, nodes, since, code);
+    return new Problem(severity, kind, text, reason, remedy, name, nodes, since, code, instances);
   }
 
   /** Returns a copy that affects the given nodes. */
   public Problem on(Collection<String> names) {
     return new Problem(
-        severity, kind, text, reason, remedy, about, List.copyOf(names), since, code);
+        severity, kind, text, reason, remedy, about, List.copyOf(names), since, code, instances);
+  }
+
+  /** Returns a copy that names the given instances, each as {@code NODE:PORT}. */
+  public Problem at(List<String> names) {
+    return new Problem(severity, kind, text, reason, remedy, about, nodes, since, code, names);
   }
 
   /** Returns a copy with the given detection time, in milliseconds since the epoch. */
   public Problem found(long time) {
-    return new Problem(severity, kind, text, reason, remedy, about, nodes, time, code);
+    return new Problem(severity, kind, text, reason, remedy, about, nodes, time, code, instances);
   }
 
   /**
@@ -212,6 +235,7 @@ public record Problem(
         .put("remedy", remedy)
         .put("about", about)
         .put("nodes", JsonArray.ofTexts(nodes))
+        .put("instances", JsonArray.ofTexts(instances))
         .put("since", since == 0 ? "" : Instant.ofEpochMilli(since).toString())
         .build();
   }
@@ -226,6 +250,9 @@ public record Problem(
   public static Problem parse(JsonValue json) {
     List<String> nodes = new ArrayList<>();
     json.required("nodes").asArray().forEach(node -> nodes.add(node.asText()));
+    List<String> instances = new ArrayList<>();
+    json.member("instances")
+        .ifPresent(all -> all.asArray().forEach(one -> instances.add(one.asText())));
     String since = json.required("since").asText();
     return new Problem(
         Severity.valueOf(json.required("severity").asText().toUpperCase(Locale.ROOT)),
@@ -236,7 +263,8 @@ public record Problem(
         json.required("about").asText(),
         nodes,
         since.isEmpty() ? 0 : Instant.parse(since).toEpochMilli(),
-        json.member("code").map(word -> ProblemCode.of(word.asText())).orElse(ProblemCode.OTHER));
+        json.member("code").map(word -> ProblemCode.of(word.asText())).orElse(ProblemCode.OTHER),
+        instances);
   }
 
   /** Returns one line with the nodes, the text, the reason and the remedy. */

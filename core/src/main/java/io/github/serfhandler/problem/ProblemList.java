@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -53,18 +54,19 @@ public final class ProblemList {
   private final Map<String, Supplier<List<Problem>>> own = new ConcurrentSkipListMap<>();
   private final Map<String, Supplier<List<Problem>>> others = new ConcurrentSkipListMap<>();
 
-  /** The detection time of each problem, keyed by its identity. */
+  /** The detection time of each problem, by each of its {@link #keys}. */
   @GuardedBy("this")
   private Map<String, Long> times = new HashMap<>();
 
-  /** The saved detection times of failing requests that have not been detected again yet. */
+  /** The saved problems of failing requests that have not been detected again yet. */
   @GuardedBy("this")
-  private final Map<String, Long> awaited = new HashMap<>();
+  private final Map<String, Problem> awaited = new HashMap<>();
 
   private volatile List<Problem> last = List.of();
   private volatile List<Problem> lastOwn = List.of();
   private volatile Map<String, Long> lastFound = Map.of();
   private volatile Supplier<Map<String, Long>> elsewhere = Map::of;
+  private volatile Predicate<Problem> hasEnded = saved -> false;
   private final ProblemLabels labels = new ProblemLabels();
   private volatile Runnable onEvaluated = () -> {};
 
@@ -111,11 +113,46 @@ public final class ProblemList {
   /** Adopts the detection times of saved problems, for those that still exist. */
   public synchronized void restore(List<Problem> saved) {
     for (Problem problem : saved) {
-      times.putIfAbsent(problem.identity(), problem.since());
-      if (problem.code().isOfRequests()) {
-        awaited.putIfAbsent(problem.identity(), problem.since());
+      if (!problem.code().isOfRequests()) {
+        times.putIfAbsent(problem.identity(), problem.since());
+      } else if (problem.since() > 0) {
+        keys(problem).forEach(key -> awaited.putIfAbsent(key, problem));
       }
     }
+  }
+
+  /**
+   * Sets the test for whether a restored problem of failing requests has ended, so that a new
+   * failure gets its own time. It must not block.
+   */
+  public void disprovedBy(Predicate<Problem> test) {
+    hasEnded = test;
+  }
+
+  /** Each outlier has its own detection time, which lasts through an overload. */
+  private static List<String> keys(Problem problem) {
+    List<String> keys = new ArrayList<>();
+    problem.instances().forEach(one -> keys.add(problem.about() + " " + one));
+    if (keys.isEmpty() || problem.code() != ProblemCode.INSTANCE_OUTLIER) {
+      keys.add(problem.identity());
+    }
+    return keys;
+  }
+
+  /** Returns a problem's detection time, and adds the times of its keys to {@code next}. */
+  @GuardedBy("this")
+  private long track(Problem problem, long first, Map<String, Long> next) {
+    long since = Long.MAX_VALUE;
+    for (String key : keys(problem)) {
+      Problem saved = awaited.get(key);
+      long time =
+          problem.since() > 0
+              ? problem.since()
+              : times.getOrDefault(key, saved == null ? first : saved.since());
+      next.putIfAbsent(key, time);
+      since = key.equals(problem.identity()) ? time : Math.min(since, time);
+    }
+    return since;
   }
 
   /**
@@ -138,9 +175,9 @@ public final class ProblemList {
     Map<String, Long> detectionTimes = new LinkedHashMap<>();
     for (Problem problem : found.values().stream().sorted(WORST_FIRST).toList()) {
       long first = now - started < START_MILLIS ? 0 : now;
-      long since =
-          problem.since() > 0 ? problem.since() : times.getOrDefault(problem.identity(), first);
-      next.putIfAbsent(problem.identity(), since);
+      boolean isOfOtherBalancer =
+          problem.code().isOfRequests() && !ofThisNode.contains(problem.statement());
+      long since = isOfOtherBalancer ? problem.since() : track(problem, first, next);
       if (!ofThisNode.contains(problem.statement()) && problems.size() < MAX_METRICS) {
         String key = problem.key();
         if (since > 0 && problem.since() == 0) {
@@ -152,7 +189,7 @@ public final class ProblemList {
       problems.add(problem.found(since));
     }
     awaited.keySet().removeIf(one -> next.containsKey(one) || now - started > REDETECTION_MILLIS);
-    next.putAll(awaited);
+    awaited.values().removeIf(hasEnded);
     times = next;
     lastFound = Collections.unmodifiableMap(detectionTimes);
     last =

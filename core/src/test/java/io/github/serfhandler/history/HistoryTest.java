@@ -415,4 +415,17 @@ class HistoryTest {
     assertThat(texts())
         .containsExactly("a could not be reloaded", "a was reloaded", "a could not be reloaded");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SERVICE_OVERLOADED, a:1, superseded: next",
+    "REQUESTS_FAILING, b:1, superseded: next",
+    "SERVICE_OVERLOADED, b:1, resolved"
+  })
+  void anUndoneEjectionResolvesNothing(ProblemCode code, String instance, String result) {
+    history.open(folder);
+    recorder.problems(List.of(ofWeb(ProblemCode.INSTANCE_OUTLIER, "outlier").at(List.of("a:1"))));
+    recorder.problems(List.of(ofWeb(code, "next").at(List.of(instance))));
+    assertThat(texts()).containsExactly("outlier", "outlier – " + result, "next");
+  }
 }

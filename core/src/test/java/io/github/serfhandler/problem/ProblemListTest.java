@@ -152,4 +152,42 @@ class ProblemListTest {
           .containsExactly(tuple(ProblemCode.OTHER, Kind.FILE, OLD_FILE.text()));
     }
   }
+
+  private static Problem outlier(String... instances) {
+    return Problem.warning(ProblemCode.INSTANCE_OUTLIER, "fails on " + List.of(instances))
+        .naming("shop/web")
+        .at(List.of(instances));
+  }
+
+  /** Reports a problem 20 seconds later, and returns its duration in seconds. */
+  private long durationOf(Problem problem) {
+    clock.advance(Duration.ofSeconds(20));
+    own = List.of(problem);
+    assertThat(list.evaluate("lb1")).isNotEmpty();
+    return (clock.millis() - list.lastOwn().get(0).since()) / 1000;
+  }
+
+  @Test
+  void timesEachOutlierSeparately() {
+    others = List.of(outlier("a:1", "c:1").on(List.of("lb2")).found(5));
+    assertThat(durationOf(outlier("a:1"))).isZero();
+    assertThat(durationOf(outlier("a:1", "b:1"))).isEqualTo(20);
+    assertThat(durationOf(outlier("b:1"))).isEqualTo(20);
+    assertThat(durationOf(outlier("c:1"))).isZero();
+    Problem overload = Problem.warning(ProblemCode.SERVICE_OVERLOADED, "x").naming("shop/web");
+    assertThat(durationOf(overload.at(List.of("c:1")))).isZero();
+    assertThat(durationOf(outlier("c:1"))).isEqualTo(40);
+  }
+
+  @Test
+  void continuesOnlyKnownDurationsOfLastingOutliersAfterARestart() {
+    Problem ended = outlier("ended:1").found(5);
+    List<Problem> saved =
+        List.of(ended, outlier("unknown:1"), outlier("lasting:1").found(clock.millis()));
+    list.restore(ProblemList.parse(ProblemList.json(saved).build()));
+    list.disprovedBy(ended::equals);
+    assertThat(durationOf(outlier("unknown:1"))).isZero();
+    assertThat(durationOf(outlier("ended:1"))).isZero();
+    assertThat(durationOf(outlier("lasting:1"))).isEqualTo(60);
+  }
 }

@@ -13,6 +13,7 @@ record RequestModule(Context context) implements AgentModule {
     registry.report(Duration.ZERO, monitor::problems);
     registry.metrics.add(monitor::collect);
     context.state().cluster().reach().watchRequests(monitor::impaired);
+    context.state().problems().disprovedBy(monitor::disproves);
     monitor.start(context.workload().files(), context.state().checkRequests()::request);
   }
 }

@@ -585,6 +585,21 @@ class DashboardIT {
   }
 
   @Test
+  void marksAnOutlierThatThisNodeHasNotEjected() throws IOException {
+    show(
+        section(
+            "nodes",
+            row("weak", 2, "alive", "shop/web:10.1.1.1:80"),
+            row("peer", 3, "alive", "shop/web:80")),
+        section(
+            "problems",
+            problem("warning", "service", "overloaded", "shop/web", "lb2")
+                .replace("{", "{\"instances\": [\"weak:80\", \"peer:81\"], ")));
+    browser.awaitText("outlier: requests from lb2 fail or queue", "web outlier");
+    assertThat(icons(".instance")).isEqualTo("weak amber triangle, peer green circle");
+  }
+
+  @Test
   void drawsOnlyAFewOfThirtyThousandInstances() throws IOException {
     String[] rows = new String[1000];
     for (int i = 0; i < rows.length; i++) {

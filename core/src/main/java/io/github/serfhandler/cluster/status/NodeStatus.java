@@ -320,6 +320,14 @@ public record NodeStatus(
    * truncated command would do something else.
    */
   private static Problem shorten(Problem problem, int max) {
+    List<String> instances = new ArrayList<>();
+    int room = max;
+    for (String instance : problem.instances()) {
+      room -= JsonValue.of(instance).compact().getBytes(UTF_8).length + 1;
+      if (room >= 0) {
+        instances.add(instance);
+      }
+    }
     return new Problem(
         problem.severity(),
         problem.kind(),
@@ -331,7 +339,8 @@ public record NodeStatus(
         problem.about().length() > max ? "" : problem.about(),
         List.of(),
         problem.since(),
-        problem.code());
+        problem.code(),
+        instances);
   }
 
   /** Shortens an error message but keeps its remedy, which follows the last semicolon. */
@@ -345,7 +354,7 @@ public record NodeStatus(
 
   /** Returns the response payload that {@link #parse} reads. */
   public byte[] payload() {
-    // A code never displaces a problem: if the response is full, the last problems have no code.
+    // If the response is full, the last problems have no code, unless they name instances.
     for (int codes = problems.size(); ; codes--) {
       byte[] payload = payload(codes);
       if (codes == 0 || payload.length <= MAX_BYTES_WITH_CODES) {
@@ -400,9 +409,11 @@ public record NodeStatus(
             JsonValue.of(problem.remedy()),
             JsonValue.of(problem.about()),
             JsonValue.of(problem.since()),
-            JsonValue.of((long) problem.code().number())); // Released nodes ignore this value.
+            JsonValue.of((long) problem.code().number()), // Older nodes ignore the last two values.
+            JsonArray.ofTexts(problem.instances()));
     boolean hasCode = hasRoomForCode && problem.code() != ProblemCode.OTHER;
-    return JsonArray.of(hasCode ? values : values.subList(0, 7));
+    return JsonArray.of(
+        problem.instances().isEmpty() ? values.subList(0, hasCode ? 8 : 7) : values);
   }
 
   private static Problem problem(JsonValue json) {
@@ -424,7 +435,10 @@ public record NodeStatus(
         text(values.get(5)),
         List.of(),
         values.get(6).asLong(),
-        values.size() > 7 ? ProblemCode.of(values.get(7).asLong()) : ProblemCode.OTHER);
+        values.size() > 7 ? ProblemCode.of(values.get(7).asLong()) : ProblemCode.OTHER,
+        values.size() > 8 && values.get(8) instanceof JsonArray instances
+            ? instances.elements().stream().map(NodeStatus::text).toList()
+            : List.of());
   }
 
   /**

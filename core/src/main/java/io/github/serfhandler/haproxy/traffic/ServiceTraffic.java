@@ -233,6 +233,7 @@ public final class ServiceTraffic {
           Problem.warning(ProblemCode.SERVICE_OVERLOADED, service + " is overloaded")
               .because(found + ", so HAProxy keeps using " + nodes(spared))
               .fix("add instances, or see the application's log and weight on " + nodes(spared))
+              .at(names(spared))
               .naming(service);
     } else if (now - overloadedAt > OVERLOAD_REPORT_NANOS) {
       overload = null;
@@ -258,6 +259,14 @@ public final class ServiceTraffic {
                     .because("HAProxy saw " + found + " on " + nodes(targets))
                     .fix("restore the instances in this node's zone, or add instances")
                     .naming(service));
+  }
+
+  private static String name(InstanceTraffic one) {
+    return one.instance.node() + ":" + one.instance.port();
+  }
+
+  private static List<String> names(List<InstanceTraffic> some) {
+    return some.stream().map(ServiceTraffic::name).distinct().sorted().toList();
   }
 
   private static String nodes(List<InstanceTraffic> some) {
@@ -455,9 +464,22 @@ public final class ServiceTraffic {
                   "see the application's log and weight on "
                       + nodes(slow)
                       + ", or use balance: leastconn")
+              .at(names(slow))
               .naming(service));
     }
     return problems;
+  }
+
+  /** Returns whether successful requests show that a problem of an earlier process has ended. */
+  public synchronized boolean disproves(Problem saved, long now) {
+    if (!saved.about().equals(service)) {
+      return false;
+    }
+    List<InstanceTraffic> named =
+        select(one -> saved.instances().isEmpty() || saved.instances().contains(name(one)));
+    FailureRate rate =
+        sum(named, one -> one.observeAll(now)).last().apply(LONGEST_WINDOW).withUnanswered();
+    return rate.failed() == 0 && rate.total() >= MIN_FAILING_REQUESTS;
   }
 
   private Problem outlierProblem(List<InstanceTraffic> outliers) {
@@ -476,6 +498,7 @@ public final class ServiceTraffic {
                     evidence.peers().isEmpty() ? "no requests yet" : evidence.peers(),
                     action(outliers)))
         .fix("see the application's log on " + nodes)
+        .at(names(outliers))
         .naming(service);
   }
 

@@ -112,10 +112,10 @@ function instance(node, text, [verdict, isInRotation], reasons, codes) {
   const ids = (node.names ?? []).filter(([service]) => service === text) // [service, container or ID, why it is down]
   const names = [...new Set(ids.map(([, name]) => safe(name)))]
   const downIds = isAlive ? ids.map(([, , finding]) => finding).filter(Boolean) : []
-  return { node, text, names, downIds, service: text.split(':', 1)[0], works, verdict, isInUse: isInRotation ?? works, isDrained, isBroken, word, why, level: '', unreached: [] }
+  return { node, text, names, downIds, service: text.split(':', 1)[0], works, verdict, isInUse: isInRotation ?? works, isDrained, isBroken, word, why, level: '', unreached: [], outlierFor: [] }
 }
 
-/** Returns a service, and adds to each of its instances a level and the consumers that cannot reach it. */
+/** Returns a service, and adds to each of its instances a level, the consumers that cannot reach it, and the load balancers for which it is an outlier. */
 function service(name, instances, uses, problems, listed) {
   const onAlive = instances.filter(one => !one.node.isAway)
   const stays = onAlive.length > 0 && onAlive.every(one => one.isDrained && one.isInUse)
@@ -133,11 +133,14 @@ function service(name, instances, uses, problems, listed) {
     const missed = user.level && user.reached === 0 ? instances : [...reasons.keys()].flatMap(node => on.get(node) ?? [])
     for (const one of missed) if (one.works) one.unreached.push({ user, why: reasons.get(one.node.key) ?? '' })
   }
+  const naming = grouped(problems, problem => problem.instances ?? [])
   for (const one of instances) {
+    const reports = (one.works || one.isInUse) && naming.get(one.node.key + one.text.replace(OWN_ADDRESS, '').slice(name.length)) || []
+    one.outlierFor = [...new Set(reports.flatMap(({ nodes }) => nodes))]
     const failure = one.word === 'unhealthy' ? listed('critical') : one.word === 'retained' ? listed('warning') : one.node.loss
     const avoided = ['ejected', 'unreachable'].includes(one.verdict) ? listed('warning') : ''
     const isForAll = one.unreached.length === users.length
-    one.level = worst([failure, avoided, ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
+    one.level = worst([failure, avoided, levelOf(reports), ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
   }
   const [product, short] = name.split('/')
   return {

@@ -51,7 +51,7 @@ function ServiceList({ node, product, words }) {
   const programs = new Set(node.uses.map(use => use.program).filter(Boolean))
   return html`<div>${programs.size > 0 && html`<span>${safe(list([...programs]))}</span> `}${sorted.map(one => {
     const name = isOwn(one) ? one.text.slice(product.length + 1) : one.text
-    return has(one) ? html`<span class=${'state ' + one.level}>${name.split(':', 1)[0]} ${one.word || (one.verdict === 'ejected' ? 'ejected' : 'unreachable')}</span> ` : html`<span>${name}</span> `
+    return has(one) ? html`<span class=${'state ' + one.level}>${name.split(':', 1)[0]} ${one.word || (one.verdict === 'ejected' ? 'ejected' : one.outlierFor.length > 0 ? 'outlier' : 'unreachable')}</span> ` : html`<span>${name}</span> `
   })}${rest.length > 0 && html`<span>+${number(rest.length)} more</span> `}
     ${node.state === 'alive' && node.problems.length > 0 && !sorted.some(one => worstFirst(one, node) <= 0) &&
       html`<span class=${'state ' + node.level}>${count}</span>`}</div>`

@@ -33,12 +33,13 @@ function reaches({ reached, instances, skipsSome }) {
 const markOf = instance => instance.level || (instance.works && !instance.verdict ? 'fine' : 'out')
 
 /** Returns an instance's state and the consumers that cannot reach it; empty if it is healthy and reachable. */
-function finding({ works, verdict, isInUse, isBroken, word, why, downIds, unreached }) {
+function finding({ works, verdict, isInUse, isBroken, word, why, downIds, unreached, outlierFor }) {
   const kept = !isInUse ? '' : word === 'retained' ? ' in rotation by the mass-loss guard' : ', but still in rotation (fail-open)'
   const own = works ? [] : [(isBroken && why ? `${word}: ${explanation(why)}` : word) + kept]
   const seen = [...grouped(unreached, one => one.why)].map(([reason, all]) =>
     `unreachable from ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)
-  return [...own, ...(verdict in AVOIDED ? [AVOIDED[verdict]] : []), ...downIds.slice(0, MAX_NAMES).map(text => explanation(text)), ...seen].join('; ')
+  const outlier = outlierFor.length > 0 && verdict !== 'ejected' ? [`outlier: requests from ${safe(list(outlierFor))} fail or queue`] : []
+  return [...own, ...outlier, ...(verdict in AVOIDED ? [AVOIDED[verdict]] : []), ...downIds.slice(0, MAX_NAMES).map(text => explanation(text)), ...seen].join('; ')
 }
 
 /** The containers or service IDs of an instance. */

@@ -262,4 +262,24 @@ class NodeStatusTest {
     return NodeStatus.of("1", problems, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
         .withObservations(true, Map.of());
   }
+
+  @Test
+  void namesOutliersEvenInAFullResponse() {
+    Problem outlier =
+        Problem.warning(ProblemCode.INSTANCE_OUTLIER, "x").at(Collections.nCopies(500, "web1:80"));
+    byte[] payload =
+        NodeStatus.of(
+                "1",
+                Collections.nCopies(50, outlier),
+                Catalog.EMPTY,
+                KnownNodes.NONE,
+                Map.of(),
+                "",
+                List.of())
+            .payload();
+    assertThat(payload).hasSizeLessThan(900);
+    assertThat(NodeStatus.parse(payload).problems())
+        .isNotEmpty()
+        .allSatisfy(one -> assertThat(one.instances()).contains("web1:80"));
+  }
 }

@@ -57,6 +57,7 @@ class EjectionGuardTest {
         .matches(
             "shop/web is overloaded: .* failed before an ejection, and .* failed or piled up during"
                 + " it, so HAProxy keeps using node0; add instances, .*");
+    assertThat(balancer.traffic.problems().get(0).instances()).containsExactly("node0:80");
     balancer.run(60);
     for (int i = 0; i < 600; i++) {
       balancer.run(1);

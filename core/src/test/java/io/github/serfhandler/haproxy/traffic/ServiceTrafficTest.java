@@ -2,6 +2,7 @@ package io.github.serfhandler.haproxy.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -190,5 +191,34 @@ class ServiceTrafficTest {
     alone.run(60);
 
     assertThat(alone.everEjected).isEmpty();
+  }
+
+  @Test
+  void disprovesASavedProblemOnlyWithSuccessfulRequests() {
+    SimulatedBalancer broken = new SimulatedBalancer(3, 30);
+    broken.errors = instance -> instance == 0 ? 1 : 0;
+    broken.run(8);
+    Problem saved = broken.traffic.problems().get(0);
+    assertThat(saved.instances()).containsExactly("node0:80");
+    assertThat(broken.traffic.disproves(saved, broken.now)).isFalse();
+
+    SimulatedBalancer repaired = steady(3, 0);
+    assertThat(repaired.traffic.disproves(saved, repaired.now)).isFalse();
+    repaired.rate = 30;
+    repaired.run(5);
+    assertThat(repaired.traffic.disproves(saved, repaired.now)).isTrue();
+    assertThat(repaired.traffic.disproves(saved.naming("shop/db"), repaired.now)).isFalse();
+  }
+
+  @Test
+  void claimsNoMajorityWhileAFailureSubsides() {
+    SimulatedBalancer balancer = steady(1, 300);
+    balancer.errors = instance -> 1;
+    balancer.run(10);
+    balancer.errors = instance -> 0.45;
+    balancer.run(10);
+    assertThat(balancer.traffic.problems())
+        .extracting(Problem::text)
+        .containsExactly("most requests to shop/web fail");
   }
 }
