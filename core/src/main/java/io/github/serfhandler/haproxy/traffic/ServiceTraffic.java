@@ -437,6 +437,7 @@ public final class ServiceTraffic {
     List<Problem> problems = new ArrayList<>(0);
     if (!failing.isEmpty()) {
       problems.add(
+          // Alerts may match this text in the label of a metric.
           Problem.critical(ProblemCode.REQUESTS_FAILING, "most requests to " + service + " fail")
               .because("HAProxy saw " + failing + " " + verb(isUnanswered))
               .fix("see the application's log, and check the services that it depends on")

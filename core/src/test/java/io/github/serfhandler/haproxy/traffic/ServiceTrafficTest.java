@@ -211,7 +211,7 @@ class ServiceTrafficTest {
   }
 
   @Test
-  void claimsNoMajorityWhileAFailureSubsides() {
+  void keepsReportingAFailureWhileItSubsides() {
     SimulatedBalancer balancer = steady(1, 300);
     balancer.errors = instance -> 1;
     balancer.run(10);
