@@ -72,8 +72,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Reachability.</b> Serf reports failures one by one, and may report a dead node last. If
  * this node can connect to a lost instance but to none of the remaining ones, those count as failed
- * for the third case. {@link Rotation} afterwards removes the instances to which this node cannot
- * connect.
+ * for the third case. An ejected instance does not count as remaining. {@link Rotation} afterwards
+ * removes the instances to which this node cannot connect.
  *
  * <p><b>Local services</b> need no evidence; see {@link Own}.
  */
@@ -592,14 +592,18 @@ public final class MassLossGuard {
      * Returns whether a service has no usable instance left, and has lost enough for a mass loss.
      */
     private boolean isMassLoss(List<Loss> lost, List<Instance> remaining) {
-      if (!remaining.isEmpty() && !reachesOnlyLost(lost, remaining)) {
-        return false;
-      }
+
       long count =
           lost.stream()
               .filter(loss -> loss.cause().isOutOfSight() && (loss.wasRetained() || isRecent(loss)))
               .count();
-      return count + remaining.size() >= settings.minimum();
+      return reachesOnlyLost(lost, remaining)
+          ? count + remaining.size() >= settings.minimum()
+          : count >= settings.minimum() && remaining.stream().allMatch(this::isEjected);
+    }
+
+    private boolean isEjected(Instance one) {
+      return seen.ejected().getOrDefault(one.source().path(), Set.of()).contains(one.endpoint());
     }
 
     private boolean reachesOnlyLost(List<Loss> lost, List<Instance> remaining) {

@@ -105,7 +105,7 @@ public final class Discovery {
      */
     Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss);
 
-    /** Returns the latest results of the connections during a mass loss. Must not block. */
+    /** Returns the latest ejections, and the connections during a mass loss. Must not block. */
     default Reachability connections() {
       return Reachability.NONE;
     }

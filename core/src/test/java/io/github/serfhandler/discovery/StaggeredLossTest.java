@@ -9,9 +9,11 @@ import io.github.serfhandler.testing.Sites;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +43,17 @@ class StaggeredLossTest {
     node.connections = new Reachability(endpoints(reachable), endpoints(unreachable));
     assertThat(used(node, "a1:failed b1:failed b2")).isEqualTo(afterTwo);
     assertThat(used(node, "a1:failed b1:failed b2:failed")).isEqualTo(afterThree);
+  }
+
+  @Test
+  void doesNotRelyOnAnEjectedInstanceOnceSeveralAreLost(@TempDir Path folder) {
+    SimulatedDiscovery node =
+        new SimulatedDiscovery(
+            "lb", new ZonePreference(Set.of(), 1), folder, Clock.systemUTC(), () -> 0);
+    assertThat(used(node, "a1 b1 b2")).isEqualTo("a1 b1 b2");
+    node.connections = Reachability.NONE.withEjected(Map.of("shop/web", endpoints("b2")));
+    assertThat(used(node, "a1 b1:failed b2")).isEqualTo("a1 b2");
+    assertThat(used(node, "a1:failed b1:failed b2")).isEqualTo("a1 b1 b2");
   }
 
   private static String used(SimulatedDiscovery node, String members) {

@@ -99,7 +99,7 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
 
   @Override
   public Reachability connections() {
-    return monitor.guardResults();
+    return monitor.guardResults().withEjected(context.state().requests().ejected());
   }
 
   private boolean mayCheck(String service) {

@@ -13,6 +13,7 @@ import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -235,7 +236,9 @@ public final class ServiceTraffic {
               .fix("add instances, or see the application's log and weight on " + nodes(spared))
               .at(names(spared))
               .naming(service);
-    } else if (now - overloadedAt > OVERLOAD_REPORT_NANOS) {
+    } else if (now - overloadedAt > OVERLOAD_REPORT_NANOS
+        || (overload != null
+            && Collections.disjoint(overload.instances(), names(select(one -> one.isUsable))))) {
       overload = null;
     }
   }

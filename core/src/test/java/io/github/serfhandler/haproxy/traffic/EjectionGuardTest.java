@@ -45,6 +45,18 @@ class EjectionGuardTest {
   }
 
   @Test
+  void doesNotClaimToUseAnInstanceThatHasLeftRotation() {
+    start(Balance.ROUNDROBIN, 20, Excess.SHED, 22, 36);
+    balancer.rate = 60;
+    balancer.run(20);
+    assertThat(balancer.problems()).contains(ProblemCode.SERVICE_OVERLOADED);
+    balancer.rate = 20;
+    balancer.outOfRotation.add(0);
+    balancer.run(2);
+    assertThat(balancer.problems()).isEmpty();
+  }
+
+  @Test
   void reportsTheOverloadInPlaceOfTheEjectionWhileItLasts() {
     start(Balance.ROUNDROBIN, 20, Excess.SHED, 22, 36);
     balancer.rate = 60;

@@ -113,8 +113,8 @@ public final class WhyCommand {
         instances.addAll(command.explain(one, named.isEmpty() ? "" : typed));
         if (!named.isEmpty() || invocation.value(Rows.FORMAT)) {
           // These forms of the output have no list of problems.
-          command.problemsInRotation(ServiceTags.withoutPort(one)).stream()
-              .filter(problem -> problem.code() == ProblemCode.FAILED_AFTER_CHANGE)
+          command
+              .problemsInRotation(ServiceTags.withoutPort(one))
               .forEach(problem -> command.warnings.add(problem.toString()));
         }
       }

@@ -335,6 +335,7 @@ class WhyCommandTest {
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
       assertThat(lock).isNotNull();
       assertThat(run("why shop/web").out()).contains("web2: requests fail");
+      assertThat(run("why shop/web --format=json").err()).contains("web2: requests fail");
       for (String rest : List.of("", " web1", " --format=json")) {
         assertThat(run("why shop/web" + rest).err()).contains("may be missing: web2: ");
       }
