@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.GuardState.Join;
 import io.github.serfhandler.catalog.GuardState.Loss;
 import io.github.serfhandler.catalog.GuardState.Wave;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.util.Reactions;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -178,6 +180,11 @@ public final class MassLossGuard {
     return state.alive().retaining(view.retained().stream().filter(stays).toList());
   }
 
+  /** Returns whether a time is in the past. Otherwise, a daemon makes another pass then. */
+  private static boolean hasPassed(Instant time, Instant now) {
+    return Reactions.isDue(TimeUnit.NANOSECONDS.convert(Duration.between(now, time).plusNanos(1)));
+  }
+
   /** Sets the results of this node's connections for the following passes. */
   public void observe(Reachability connections) {
     seen = connections;
@@ -192,7 +199,7 @@ public final class MassLossGuard {
   public boolean suspectsMassLoss(Instant now) {
     Wave wave = state.wave();
     return wave.lost() + wave.forgotten() >= settings.minimum()
-        && !now.isAfter(wave.last().plus(settings.window()));
+        && !hasPassed(wave.last().plus(settings.window()), now);
   }
 
   /** Returns the instances that the last pass began to retain. */
@@ -413,7 +420,7 @@ public final class MassLossGuard {
                 own.instances().containsAll(shown) && !isOneShot,
                 more.stream().anyMatch(shown::contains));
         found.replaceAll(loss -> retain(loss, evidence));
-        found.removeIf(loss -> !now.isBefore(expiryOf(loss, evidence)));
+        found.removeIf(loss -> hasPassed(expiryOf(loss, evidence).minusNanos(1), now));
         removeReplaced(found, one.alive().size());
         for (Loss loss : found) {
           if (loss.retained()) {
@@ -613,7 +620,7 @@ public final class MassLossGuard {
 
     private boolean isRecent(Loss loss) {
       boolean isInWave = !loss.at().isBefore(wave.start()) && !wave.isOver(now, settings);
-      return isInWave || !now.isAfter(loss.at().plus(settings.window()));
+      return isInWave || !hasPassed(loss.at().plus(settings.window()), now);
     }
 
     /** Returns when the record of a loss expires. */

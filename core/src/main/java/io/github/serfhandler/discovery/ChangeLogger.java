@@ -10,6 +10,9 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
@@ -20,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -39,6 +43,7 @@ public final class ChangeLogger implements SnapshotListener {
   private final Clock clock;
   private final String agentAddr;
   private final String settings;
+  private final Trigger changes = new Trigger();
   private final StateFile file;
   private final Optional<Function<Snapshot, List<String>>> checks;
 
@@ -71,9 +76,9 @@ public final class ChangeLogger implements SnapshotListener {
 
   private Instant written = Instant.EPOCH;
 
-  private volatile List<Problem> agentProblems = List.of();
+  private final Tracked<List<Problem>> agentProblems = new Tracked<>(List.of());
 
-  private volatile List<Problem> fileProblems = List.of();
+  private final Tracked<List<Problem>> fileProblems = new Tracked<>(List.of());
   private final Supplier<String> explanation;
 
   /**
@@ -108,7 +113,7 @@ public final class ChangeLogger implements SnapshotListener {
   public synchronized void reached() {
     // Scripts wait for the word "answers" to learn that the daemon has started.
     log.log(Level.INFO, "the Serf agent at " + agentAddr + " answers");
-    agentProblems = List.of();
+    agentProblems.set(List.of());
     enter("following");
   }
 
@@ -116,10 +121,10 @@ public final class ChangeLogger implements SnapshotListener {
   public synchronized void lost(SerfException reason, boolean wasReachable) {
     String known = explanation.get();
     String text = known.isEmpty() ? String.valueOf(reason.getMessage()) : known;
-    agentProblems =
+    agentProblems.set(
         List.of(
             Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond")
-                .because(text));
+                .because(text)));
     // A restart of the Serf agent causes several different errors. Each is logged once.
     if (!wasReachable && text.equals(lastError)) {
       log.log(Level.DEBUG, text);
@@ -132,6 +137,7 @@ public final class ChangeLogger implements SnapshotListener {
       enter("agent-away");
     } else {
       isUrgent = true;
+      changes.fire();
     }
   }
 
@@ -162,6 +168,7 @@ public final class ChangeLogger implements SnapshotListener {
     state = next;
     since = clock.instant();
     isUrgent = true;
+    changes.fire();
   }
 
   @Override
@@ -176,7 +183,7 @@ public final class ChangeLogger implements SnapshotListener {
       return;
     }
     if (!result.failures().equals(before.failures())) {
-      fileProblems = outdated(result.failures());
+      fileProblems.set(outdated(result.failures()));
     }
     boolean changed = logProblems(result.snapshot().catalog().problems());
     result.guardChanges(before, log::log);
@@ -204,8 +211,8 @@ public final class ChangeLogger implements SnapshotListener {
         || !result.view().retained().equals(before.view().retained())
         || result.members().size() != before.members().size()) {
       statusDirty = true;
+      changes.fire();
     }
-    writeStatus();
   }
 
   /**
@@ -213,7 +220,7 @@ public final class ChangeLogger implements SnapshotListener {
    * reload. Thread-safe.
    */
   public List<Problem> problems() {
-    return Stream.concat(agentProblems.stream(), fileProblems.stream()).toList();
+    return Stream.concat(agentProblems.get().stream(), fileProblems.get().stream()).toList();
   }
 
   private static List<Problem> outdated(List<String> failures) {
@@ -228,9 +235,12 @@ public final class ChangeLogger implements SnapshotListener {
 
   /** Writes the status file if the state has changed, and other changes at most once a second. */
   public void writeStatus() {
+    changes.track();
     boolean isDue =
         statusDirty
-            && !Duration.between(written, clock.instant()).abs().minusSeconds(1).isNegative();
+            && Reactions.isDue(
+                TimeUnit.NANOSECONDS.convert(
+                    Duration.ofSeconds(1).minus(Duration.between(written, clock.instant()).abs())));
     JsonObject.Builder status;
     synchronized (this) {
       if (!isDue && !isUrgent) {

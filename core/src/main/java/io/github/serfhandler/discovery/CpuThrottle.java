@@ -2,6 +2,7 @@ package io.github.serfhandler.discovery;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Trigger;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -33,6 +34,7 @@ final class CpuThrottle {
           .because("it notices failed and new nodes later, and delays the repair of configuration")
           .fix("reduce the load on the machine, or give serf-handler more CPU time");
 
+  private final Trigger shortages = new Trigger();
   private final BooleanSupplier isCpuShort;
   private final LongSupplier nanoTime;
   private long polledAt;
@@ -52,6 +54,7 @@ final class CpuThrottle {
     boolean isShort = isCpuShort.getAsBoolean();
     if (isShort) {
       noteUntil = nanoTime.getAsLong() + NOTE_NANOS;
+      shortages.fire();
     }
     return isShort;
   }
@@ -88,6 +91,7 @@ final class CpuThrottle {
 
   /** Returns a note if CPU time has recently been short. */
   List<Problem> problems() {
+    shortages.track();
     return nanoTime.getAsLong() - noteUntil < 0 ? List.of(SHORTAGE) : List.of();
   }
 }

@@ -28,6 +28,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.util.Reactions;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -241,6 +242,8 @@ public final class Discovery {
     // equals, which takes 40 ms.
     if (snapshot.self().equals(last.self()) && snapshot.equals(last)) {
       snapshot = last; // Reusing the object lets later comparisons succeed by identity.
+    } else {
+      Reactions.resultChanged();
     }
     last = snapshot;
     lastProducts =
@@ -259,6 +262,11 @@ public final class Discovery {
         new PassResult(snapshot, added, List.of(), none, none, Optional.ofNullable(nextChange)),
         guard.state(),
         lastProducts);
+  }
+
+  /** Returns whether another program has changed a file. Call this on the thread that writes. */
+  boolean needsRepair() {
+    return files.needsRepair();
   }
 
   /** Updates the files, and returns the result with the files that were updated or have failed. */

@@ -63,6 +63,15 @@ final class DiscoveryFiles {
     return savedProducts;
   }
 
+  /** See {@link ManagedFile#needsRepair}. */
+  boolean needsRepair() {
+    boolean isNeeded = false;
+    for (ManagedFile file : files) {
+      isNeeded |= file.needsRepair();
+    }
+    return isNeeded;
+  }
+
   /** Updates the files. A file that cannot be written does not affect the others. */
   PassResult write(Discovery.Pass pass) {
     PassResult result = pass.result();

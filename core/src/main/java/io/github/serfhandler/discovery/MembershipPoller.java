@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The poller relies on the current state and never on events, so a missed event causes at most a
  * delay. A step normally sends one request to the Serf agent. The agent's statistics are cheap to
  * read in a cluster of any size, and reveal joins, leaves, failures and the tags of the local node.
- * The member list reveals every change, so it is also read periodically, as often as a {@link
- * Pacer} allows. For a few seconds after a change, polling is faster in a small cluster.
+ * The member list reveals every change, so it is read after each {@link #hint}. In a small cluster,
+ * or if services depend on tags alone, it is also read as often as a {@link Pacer} allows. A step
+ * without a change wakes no other thread.
  *
  * <p>While CPU time is short, a {@link CpuThrottle} delays the requests to the Serf agent. Changes
  * that arrive by direct message are still applied at once.
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>While the Serf agent does not respond, requests are retried with exponential backoff.
  */
 public final class MembershipPoller {
-  private static final Duration FAST_PROBE = Duration.ofMillis(75);
+  private static final int SMALL_CLUSTER = 20;
   private static final Duration FIRST_RETRY = Duration.ofMillis(100);
   private static final long MAX_WAIT_NANOS = Duration.ofSeconds(4).toNanos();
 
@@ -42,12 +43,12 @@ public final class MembershipPoller {
   private final Supplier<List<Member>> members;
   private final SnapshotPipeline pipeline;
   private final FollowSettings settings;
-  private final Duration fastProbe;
+
   private final LongSupplier nanoTime;
   private final CpuThrottle cpu;
 
   private volatile boolean hinted;
-  private volatile boolean isYielding;
+  private boolean expectsHints;
 
   /**
    * The statistics at the last read of the member list; null before the first read and after a lost
@@ -87,7 +88,6 @@ public final class MembershipPoller {
     this.members = members;
     this.pipeline = pipeline;
     this.settings = settings;
-    this.fastProbe = settings.probe().compareTo(FAST_PROBE) < 0 ? settings.probe() : FAST_PROBE;
     this.nanoTime = nanoTime;
     this.cpu = new CpuThrottle(isCpuShort, nanoTime);
 
@@ -96,6 +96,11 @@ public final class MembershipPoller {
     this.reads = new Pacer(settings.membersMin(), settings.membersMax(), now);
     nextRead = now;
     respondedAt = now;
+  }
+
+  /** Promises a {@link #hint} for each member event of the Serf agent. */
+  public void expectHints() {
+    expectsHints = true;
   }
 
   /** Makes the next step read the member list, because it may have changed. Thread-safe. */
@@ -114,9 +119,9 @@ public final class MembershipPoller {
     try {
       boolean isChanged = poll(begin);
       cpu.recordPoll(begin, isChanged, pipeline.cost());
-      Duration probe = pipeline.isFast() ? fastProbe : settings.probe();
+
       return Duration.ofNanos(
-          Math.max(probe.toNanos(), Math.min(yieldNanos(begin), MAX_WAIT_NANOS)));
+          Math.max(settings.probe().toNanos(), Math.min(yieldNanos(begin), MAX_WAIT_NANOS)));
     } catch (SerfClosedException e) {
       return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {
@@ -159,11 +164,6 @@ public final class MembershipPoller {
     return hangs || !isReachable ? Duration.ofNanos(now - respondedAt) : Duration.ZERO;
   }
 
-  /** Returns whether the CPU should be left to the Serf agent as far as possible. Thread-safe. */
-  public boolean isYielding() {
-    return isYielding;
-  }
-
   /** Returns a note while a shortage of CPU time slows down polling. Thread-safe. */
   public List<Problem> problems() {
     return cpu.problems();
@@ -171,10 +171,7 @@ public final class MembershipPoller {
 
   /** Returns how long a shortage of CPU time delays the next request to the Serf agent. */
   private long yieldNanos(long now) {
-    isYielding =
-        known != null
-            && catalog.nodes().size() > SnapshotPipeline.MAX_FAST_MEMBERS
-            && cpu.isShort();
+    boolean isYielding = known != null && catalog.nodes().size() > SMALL_CLUSTER && cpu.isShort();
     return isYielding ? cpu.nextPoll(catalog.nodes().size()) - now : 0;
   }
 
@@ -192,10 +189,23 @@ public final class MembershipPoller {
     hinted = false;
     Catalog now = catalog.update(members.get());
     long end = nanoTime.getAsLong();
-    nextRead = end + reads.intervalAfter(end - begin);
+    nextRead =
+        end
+            + (mayAwaitHints(known.agentName(), now)
+                ? settings.membersMax().toNanos()
+                : reads.intervalAfter(end - begin));
     boolean changed = now != catalog;
     catalog = now;
     return changed;
+  }
+
+  /** Serf's events are a second late, which delays no service that has a record. */
+  private boolean mayAwaitHints(String self, Catalog current) {
+    return expectsHints
+        && current.nodes().size() > SMALL_CLUSTER
+        && current.nodes().stream()
+            .filter(node -> !node.name().equals(self))
+            .allMatch(node -> node.services().isEmpty() || node.tags().containsKey(Node.RECORD));
   }
 
   /** Compares only the statistics that depend on the membership and on nothing else. */

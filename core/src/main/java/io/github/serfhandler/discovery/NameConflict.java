@@ -3,7 +3,6 @@ package io.github.serfhandler.discovery;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.LogStream;
-import io.github.serfhandler.client.LogStream.LogEvent;
 import io.github.serfhandler.client.LogStream.LogLevel;
 import io.github.serfhandler.client.LogStream.LogLine;
 import io.github.serfhandler.client.MemberStatus;
@@ -13,13 +12,13 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -70,8 +69,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(NameConflict.class.getPackageName());
 
-  /** Shorter than {@link #REPLAY_WINDOW}. The stream buffers the lines meanwhile. */
-  private static final Duration READ_INTERVAL = Duration.ofMillis(500);
+  private static final Duration RETRY = Duration.ofMillis(500);
 
   private static final String DEAD = "Old state: 2";
 
@@ -82,7 +80,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   private volatile long reachedAt;
   private volatile String reason = "";
 
-  private final WorkerThread reader = WorkerThread.shared();
+  private final WorkerThread reader = new WorkerThread();
+  private final Trigger newLines = new Trigger();
 
   /** Whether the Serf agent has responded since the last attempt to open its log. */
   private final AtomicBoolean mayOpen = new AtomicBoolean();
@@ -213,22 +212,18 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
       if (log == null) {
         return WorkerThread.NEVER;
       }
-      for (Optional<LogEvent> next = log.poll(Duration.ZERO);
-          next.isPresent();
-          next = log.poll(Duration.ZERO)) {
-        if (next.get() instanceof LogLine line) {
-          examine(line);
-        } else {
-          connected();
-        }
+      if (log.take() instanceof LogLine line) {
+        examine(line);
+      } else {
+        connected();
       }
-      return READ_INTERVAL.toNanos();
+      return 0;
     } catch (SerfException e) { // The Serf agent has a different key, or this process is stopping.
       boolean unused = keep(null);
       if (log != null) {
         log.close();
       }
-      return mayOpen.get() ? READ_INTERVAL.toNanos() : WorkerThread.NEVER;
+      return mayOpen.get() ? RETRY.toNanos() : WorkerThread.NEVER;
     }
   }
 
@@ -266,6 +261,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     if (conflicts.size() < MAX_NAMES || conflicts.containsKey(conflict)) {
       long now = nanoTime.getAsLong();
       conflicts.merge(conflict, new Lines(now, now, 0), Lines::then);
+      newLines.fire();
     }
   }
 
@@ -279,6 +275,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   /** Returns a problem for each persistent name conflict that the local Serf agent has logged. */
   public synchronized List<Problem> problems() {
+    newLines.track();
     forgetOld();
     return conflicts.entrySet().stream()
         .filter(one -> one.getValue().isPersistent())

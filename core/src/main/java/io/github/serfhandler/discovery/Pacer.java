@@ -34,6 +34,10 @@ final class Pacer {
   /** When the work for the last change ended; null before the first. */
   private @Nullable Long changedAt;
 
+  Pacer(long now) {
+    this(Duration.ZERO, Duration.ZERO, now);
+  }
+
   Pacer(Duration minInterval, Duration maxInterval, long now) {
     this.minInterval = minInterval.toNanos();
     this.maxInterval = maxInterval.toNanos();
@@ -47,8 +51,15 @@ final class Pacer {
 
   /** Records the work for a change. */
   void changed(long begin, long end) {
+    changed(begin, end, Duration.ZERO);
+  }
+
+  /** Records the work for a change, which takes at least the given share of a lasting burst. */
+  void changed(long begin, long end, Duration spacing) {
     if (changedAt != null && (begin - changedAt < QUIET || -pause(begin) < QUIET)) {
-      long rest = Math.max(pausedUntil - begin, 0) + (1 + PAUSE_FACTOR) * (end - begin);
+      long rest =
+          Math.max(pausedUntil - begin, 0)
+              + Math.max(spacing.toNanos(), (1 + PAUSE_FACTOR) * (end - begin));
       pausedUntil = begin + Math.min(rest, end - begin + MAX_PAUSE + BURST_ALLOWANCE);
     }
     changedAt = end;

@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Reactions;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -78,6 +79,9 @@ public final class ReachabilityFile {
   /** Saves the results if they have changed or would soon expire. */
   public void write(Reachability results) {
     Instant minute = clock.instant().truncatedTo(ChronoUnit.MINUTES);
+    if (!results.isUneventful()) {
+      Reactions.dueIn(Duration.between(clock.instant(), minute.plusSeconds(60)).toNanos());
+    }
     List<?> next =
         List.of(
             results.reachable(),

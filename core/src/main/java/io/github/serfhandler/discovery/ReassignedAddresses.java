@@ -18,6 +18,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -86,6 +87,7 @@ public final class ReassignedAddresses implements AddressCheck {
   private final Set<Absence> foreign = ConcurrentHashMap.newKeySet();
   private final Map<Absence, Integer> quietRounds = new HashMap<>();
   private Map<Absence, Identity> saved = Map.of();
+  private final Trigger changes = new Trigger();
 
   /** Null while nothing is retained. */
   private volatile @Nullable Input input;
@@ -108,7 +110,10 @@ public final class ReassignedAddresses implements AddressCheck {
     }
     if (absences.isEmpty()) {
       input = null;
-      identities.clear();
+      if (!identities.isEmpty()) {
+        identities.clear();
+        changes.fire();
+      }
       return Set.of();
     }
     input = new Input(self, catalog, absences);
@@ -160,6 +165,7 @@ public final class ReassignedAddresses implements AddressCheck {
     identities.keySet().retainAll(current.absences);
     foreign.retainAll(current.absences);
     identify(current, local);
+    changes.fire();
     if (foreign.addAll(findForeign(local, mayHaveMissedRotation(current.catalog)))) {
       onEvidence.run();
     }
@@ -247,6 +253,7 @@ public final class ReassignedAddresses implements AddressCheck {
 
   /** Saves the addresses and samples if they have changed. */
   public void save() {
+    changes.track();
     if (identities.equals(saved)) {
       return;
     }

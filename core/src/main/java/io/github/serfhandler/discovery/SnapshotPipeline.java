@@ -5,7 +5,8 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.Discovery.Pass;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -29,11 +30,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each stage takes only the latest result of its predecessor. A stage that is blocked therefore
  * skips changes, and needs no queue. If a stage throws, its input stays pending for the next call.
+ *
+ * <p>Both stages are {@link Reactions}, so they also run for the inputs and deadlines that their
+ * listeners track.
  */
 public final class SnapshotPipeline {
-  private static final Duration MIN_INTERVAL = Duration.ofSeconds(3);
-  private static final Duration FAST_TIME = Duration.ofSeconds(5);
-  static final int MAX_FAST_MEMBERS = 20;
+  /** The interval of writes after the first few of a burst. */
+  private static final Duration WRITE_SPACING = Duration.ofMillis(250);
+
+  private static final Duration RETRY = Duration.ofSeconds(3);
 
   /** A member list, and the name of the Serf agent that it is from. */
   private record Members(String agentName, Catalog catalog) {}
@@ -41,8 +46,8 @@ public final class SnapshotPipeline {
   private final Discovery discovery;
   private final List<SnapshotListener> listeners;
   private final LongSupplier nanoTime;
-  private final Runnable wakeBuilder;
-  private final Runnable wakeWriter;
+  private final Trigger inputs = new Trigger();
+  private final Trigger passes = new Trigger();
 
   /** The last member list; null before the first. */
   @GuardedBy("this")
@@ -68,27 +73,21 @@ public final class SnapshotPipeline {
   @GuardedBy("this")
   private CompletableFuture<@Nullable Void> building = CompletableFuture.completedFuture(null);
 
-  @GuardedBy("this")
-  private long fastUntil;
-
   private volatile long buildNanos;
   private volatile long writeNanos;
-
-  /** How long the last write took that changed no file. */
-  private volatile long examineNanos;
 
   /** Whether the listeners were last told that the Serf agent responds. */
   private volatile boolean isReachable;
 
   // Confined to the thread that builds.
   private final Pacer builds;
-  private long nextBuild;
+  private final Reactions builder;
   private boolean hasSnapshot;
 
   // Confined to the thread that writes.
   private final Pacer writes;
-  private @Nullable Pass failed;
-  private long retryAt;
+  private final Reactions writer;
+  private @Nullable Pass written;
 
   /** The files that were updated while the Serf agent was unavailable. */
   private final Set<Path> unreported = new LinkedHashSet<>();
@@ -96,27 +95,28 @@ public final class SnapshotPipeline {
   /**
    * Creates a pipeline that is idle until it receives members.
    *
-   * @param maxInterval the longest interval at which the files are examined without a change
    * @param wakeBuilder causes a call of {@link #build}
    * @param wakeWriter causes a call of {@link #write}
    */
   public SnapshotPipeline(
       Discovery discovery,
       List<SnapshotListener> listeners,
-      Duration maxInterval,
       LongSupplier nanoTime,
       Runnable wakeBuilder,
       Runnable wakeWriter) {
     this.discovery = discovery;
     this.listeners = List.copyOf(listeners);
     this.nanoTime = nanoTime;
-    this.wakeBuilder = wakeBuilder;
-    this.wakeWriter = wakeWriter;
+
     long now = nanoTime.getAsLong();
-    this.builds = new Pacer(MIN_INTERVAL, maxInterval, now);
-    this.writes = new Pacer(MIN_INTERVAL, maxInterval, now);
-    this.fastUntil = now;
-    this.nextBuild = now;
+    this.builds = new Pacer(now);
+    this.writes = new Pacer(now);
+    builder = new Reactions(nanoTime, wakeBuilder);
+    builder.add("snapshot", Duration.ZERO, this::buildLatest);
+    writer = new Reactions(nanoTime, wakeWriter);
+    // The spacing keeps two programs that write the same file from looping.
+    writer.add("edited files", RETRY, this::findEdits);
+    writer.add("plain files", Duration.ZERO, this::writeLatest);
   }
 
   /** Receives a member list that has changed, or is the first after an outage. */
@@ -126,7 +126,7 @@ public final class SnapshotPipeline {
       isCurrent = true;
       changed();
     }
-    wakeBuilder.run();
+    inputs.fire();
   }
 
   /** Receives a failure of the Serf agent. */
@@ -135,7 +135,7 @@ public final class SnapshotPipeline {
       loss = reason;
       isCurrent = false;
     }
-    wakeBuilder.run();
+    inputs.fire();
   }
 
   /** Requests a snapshot, because an input other than the member list has changed. */
@@ -143,7 +143,7 @@ public final class SnapshotPipeline {
     synchronized (this) {
       changed();
     }
-    wakeBuilder.run();
+    inputs.fire();
   }
 
   /** Returns a stage that completes when the listeners have read the changes so far. */
@@ -154,16 +154,6 @@ public final class SnapshotPipeline {
   @GuardedBy("this")
   private void changed() {
     changes = changes == null ? new CompletableFuture<>() : changes;
-    fastUntil = nanoTime.getAsLong() + FAST_TIME.toNanos();
-  }
-
-  /**
-   * Returns whether a small cluster has changed in the last few seconds. In a larger one, something
-   * changes most of the time, and gossip itself takes longer.
-   */
-  public synchronized boolean isFast() {
-    return nanoTime.getAsLong() - fastUntil < 0
-        && (members == null || members.catalog.nodes().size() <= MAX_FAST_MEMBERS);
   }
 
   /** Returns how long both stages took for the last change, in nanoseconds. */
@@ -178,6 +168,11 @@ public final class SnapshotPipeline {
 
   /** Builds a snapshot if one is due, and returns the nanoseconds until the next call. */
   public long build() {
+    return builder.run();
+  }
+
+  private void buildLatest() {
+    inputs.track();
     long begin = nanoTime.getAsLong();
     SerfException reason;
     Members input;
@@ -200,10 +195,7 @@ public final class SnapshotPipeline {
         isReachable = false;
         listeners.forEach(listener -> listener.lost(reason, wasReachable));
       }
-      if (input == null || builds.pause(begin) > 0) {
-        return input == null ? WorkerThread.NEVER : builds.pause(begin);
-      }
-      if (served != null || (hasAgent && begin - nextBuild >= 0)) {
+      if (input != null && Reactions.isDue(builds.pause(begin)) && (served != null || hasAgent)) {
         build(input, hasAgent, begin, /* isChange= */ served != null);
       }
     } catch (RuntimeException | Error e) {
@@ -216,7 +208,6 @@ public final class SnapshotPipeline {
         served.complete(null);
       }
     }
-    return hasAgent ? nextBuild - nanoTime.getAsLong() : WorkerThread.NEVER;
   }
 
   private void build(Members input, boolean hasAgent, long begin, boolean isChange) {
@@ -242,14 +233,12 @@ public final class SnapshotPipeline {
       synchronized (this) {
         unwritten = unwritten == null ? pass : pass.after(unwritten);
       }
-      wakeWriter.run();
+      passes.fire();
     }
     long end = nanoTime.getAsLong();
-    long interval = builds.intervalAfter(end - begin + examineNanos);
-    nextBuild =
-        end
-            + Math.min(
-                interval, pass.result().nextChange().map(Duration::toNanos).orElse(interval));
+    if (hasAgent) {
+      pass.result().nextChange().ifPresent(left -> Reactions.dueIn(left.toNanos()));
+    }
     if (isChange) {
       builds.changed(begin, end);
       buildNanos = end - begin;
@@ -258,24 +247,35 @@ public final class SnapshotPipeline {
 
   /** Writes the latest snapshot if that is due, and returns the nanoseconds until the next call. */
   public long write() {
+    return writer.run();
+  }
+
+  private void findEdits() {
+    passes.track();
+    if (discovery.needsRepair()) {
+      Reactions.resultChanged();
+      passes.fire();
+    }
+  }
+
+  private void writeLatest() {
+    passes.track();
     long begin = nanoTime.getAsLong();
-    if (writes.pause(begin) > 0) {
-      return writes.pause(begin);
+    if (!Reactions.isDue(writes.pause(begin))) {
+      return;
     }
     Pass pass;
     synchronized (this) {
-      pass = unwritten == null && begin - retryAt >= 0 ? failed : unwritten;
+      pass = unwritten == null ? written : unwritten;
       unwritten = null;
     }
     if (pass != null) {
       write(pass, begin);
     }
-    return failed == null ? WorkerThread.NEVER : retryAt - nanoTime.getAsLong();
   }
 
   private void write(Pass pass, long begin) {
-    failed = pass.repeated();
-    retryAt = begin;
+    written = pass.repeated();
     PassResult result = discovery.write(pass);
     unreported.addAll(result.updated());
     if (isReachable) {
@@ -284,12 +284,12 @@ public final class SnapshotPipeline {
       unreported.clear();
     }
     long end = nanoTime.getAsLong();
-    failed = result.failures().isEmpty() ? null : failed;
-    retryAt = end + MIN_INTERVAL.toNanos();
-    if (result.updated().isEmpty()) {
-      examineNanos = end - begin;
-    } else {
-      writes.changed(begin, end);
+    if (!result.failures().isEmpty()) {
+      Reactions.pollIn(RETRY);
+    }
+    if (!result.updated().isEmpty()) {
+      Reactions.resultChanged();
+      writes.changed(begin, end, WRITE_SPACING);
       writeNanos = end - begin;
     }
   }

@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Tracked;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -20,37 +21,37 @@ import java.util.stream.Collectors;
  */
 public final class ZoneProblems implements SnapshotListener {
 
-  private volatile List<Problem> failovers = List.of();
-  private volatile List<Problem> unused = List.of();
-  private volatile Set<Instance> targets = Set.of();
+  private final Tracked<List<Problem>> failovers = new Tracked<>(List.of());
+  private final Tracked<List<Problem>> unused = new Tracked<>(List.of());
+  private final Tracked<Set<Instance>> targets = new Tracked<>(Set.of());
 
   @Override
   public void read(Snapshot snapshot) {
     if (!snapshot.rotation().zones().services().isEmpty()) {
-      failovers = findFailovers(snapshot);
-      unused = findUnused(snapshot);
-      targets =
+      failovers.set(findFailovers(snapshot));
+      unused.set(findUnused(snapshot));
+      targets.set(
           failedOver(snapshot).stream()
               .map(name -> name.split("/", 2))
               .flatMap(name -> snapshot.view().instances(name[0], name[1]).stream())
               .filter(one -> !snapshot.isInOwnZone(one))
-              .collect(Collectors.toSet());
+              .collect(Collectors.toSet()));
     }
   }
 
   /** Returns a note if this node uses other zones for some services. */
   public List<Problem> failovers() {
-    return failovers;
+    return failovers.get();
   }
 
   /** Returns the instances that this node uses only because of a failover. */
   public Set<Instance> targets() {
-    return targets;
+    return targets.get();
   }
 
   /** Returns a problem if this node has no zone, or does not see a listed service. */
   public List<Problem> unused() {
-    return unused;
+    return unused.get();
   }
 
   /** Returns the services that have failed over, for both {@code status} and the history. */

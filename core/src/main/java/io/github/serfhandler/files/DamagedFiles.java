@@ -3,6 +3,7 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.Names;
 import java.io.File;
 import java.lang.System.Logger.Level;
@@ -76,6 +77,7 @@ public final class DamagedFiles {
   /** Returns a warning while a configuration directory has copies. */
   public static List<Problem> problems(Path confDir) {
     Path folder = confDir.resolve(StateFile.FOLDER).resolve(FOLDER);
+    FileEvents.trackEntries(folder);
     List<String> names = copies(folder).map(DamagedFiles::original).distinct().sorted().toList();
     Problem problem =
         Problem.warning(ProblemCode.STATE_FILE_DAMAGED, "damaged state files: " + Names.of(names))

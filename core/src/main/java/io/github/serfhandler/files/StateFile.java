@@ -8,12 +8,14 @@ import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.Reactions;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -29,6 +31,8 @@ public final class StateFile {
   public static final String FOLDER = ".serf-handler";
 
   static final int MAX_BYTES = 64 * 1024 * 1024;
+
+  private static final Duration RETRY = Duration.ofSeconds(1);
 
   private final FileStore store;
   private final Path file;
@@ -109,7 +113,7 @@ public final class StateFile {
   public void writeStatus(JsonObject.Builder status) {
     JsonObject now = status.build();
     if (Objects.equals(now, lastStatus) && !isFailing && file.toFile().exists()) {
-      return; // An idle daemon calls this every second.
+      return;
     }
     lastStatus = now;
     writeUnsynced(status.put("pid", ProcessHandle.current().pid()).build().indented() + "\n");
@@ -155,6 +159,7 @@ public final class StateFile {
     } catch (StoreException e) {
       log.log(isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
       isFailing = true;
+      Reactions.pollIn(RETRY);
     }
   }
 
@@ -168,10 +173,13 @@ public final class StateFile {
       return;
     }
     byte[] bytes = Checksum.add(latest).getBytes(UTF_8);
-    WriteResult unused =
+    WriteResult result =
         synced
             ? store.write(file, ByteBuffer.wrap(bytes), access)
             : store.writeUnsynced(file, bytes, access);
+    if (result != WriteResult.UNCHANGED) {
+      Reactions.resultChanged();
+    }
     last = latest;
     isSynced = synced;
     isFailing = false;

@@ -6,6 +6,7 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Tracked;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -91,8 +92,8 @@ public final class GossipBudget {
   @GuardedBy("this")
   private @Nullable Sample last;
 
-  private volatile boolean isOverloaded;
-  private volatile boolean hasLateProbes;
+  private final Tracked<Boolean> isOverloaded = new Tracked<>(false);
+  private final Tracked<Boolean> hasLateProbes = new Tracked<>(false);
 
   /** When the statistics were last read; null if never. */
   private volatile @Nullable Long readAt;
@@ -121,7 +122,7 @@ public final class GossipBudget {
       observe(stats, nanoTime.getAsLong());
       return stats;
     } catch (SerfException e) {
-      isOverloaded = false; // The load is unknown, and the failure is reported instead.
+      isOverloaded.set(false); // The load is unknown, and the failure is reported instead.
       throw e;
     }
   }
@@ -131,8 +132,8 @@ public final class GossipBudget {
     long queued = recentlyQueued(stats, now);
     // Without another member, the queues are never sent and the score never falls.
     boolean isAlone = members - Math.max(0, stats.failed()) <= 1;
-    hasLateProbes = !isAlone && stats.healthScore() > MAX_HEALTH_SCORE;
-    isOverloaded = hasLateProbes || (!isAlone && queued > MAX_QUEUED);
+    hasLateProbes.set(!isAlone && stats.healthScore() > MAX_HEALTH_SCORE);
+    isOverloaded.set(hasLateProbes.get() || (!isAlone && queued > MAX_QUEUED));
     readAt = now;
   }
 
@@ -179,7 +180,7 @@ public final class GossipBudget {
     if (priority == Priority.BACKGROUND) {
       return takeSlot(messages);
     }
-    return isOverloaded ? Math.min(SECOND, takeSlot(messages)) : 0;
+    return isOverloaded.get() ? Math.min(SECOND, takeSlot(messages)) : 0;
   }
 
   private synchronized long takeSlot(int messages) {
@@ -193,21 +194,21 @@ public final class GossipBudget {
       return wait;
     }
     slotEnd += interval;
-    return !isOverloaded || random.nextInt(OVERLOAD_DIVISOR) == 0 ? 0 : interval;
+    return !isOverloaded.get() || random.nextInt(OVERLOAD_DIVISOR) == 0 ? 0 : interval;
   }
 
   /** Returns whether gossip was overloaded when the statistics were last read. Does not block. */
   public boolean isOverloaded() {
-    return isOverloaded;
+    return isOverloaded.get();
   }
 
   /** Returns whether several of Serf's last probes got no response, even from other members. */
   public boolean hasLateProbes() {
-    return hasLateProbes;
+    return hasLateProbes.get();
   }
 
   /** Returns a warning during overload. All nodes use the same text, so that it is listed once. */
   public List<Problem> problems() {
-    return isOverloaded ? List.of(OVERLOADED) : List.of();
+    return isOverloaded.get() ? List.of(OVERLOADED) : List.of();
   }
 }

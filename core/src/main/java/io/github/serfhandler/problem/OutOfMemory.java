@@ -1,5 +1,6 @@
 package io.github.serfhandler.problem;
 
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutOfMemory {
   private static final long SHOWN_MILLIS = 10 * 60 * 1000;
+  private static final Trigger ERRORS = new Trigger();
   private static volatile long occurredAt;
 
   private OutOfMemory() {}
@@ -29,11 +31,17 @@ public final class OutOfMemory {
   public static void record(@Nullable Throwable error) {
     if (isCauseOf(error)) {
       occurredAt = System.currentTimeMillis();
+      try {
+        ERRORS.fire();
+      } catch (OutOfMemoryError again) {
+        // The periodic comparison finds the error.
+      }
     }
   }
 
   /** Returns whether the last error, or an earlier process's at this epoch time, is recent. */
   public static boolean isRecent(long earlierMillis) {
+    ERRORS.track();
     long last = occurredAt == 0 ? earlierMillis : occurredAt;
     return Math.abs(System.currentTimeMillis() - last) < SHOWN_MILLIS;
   }

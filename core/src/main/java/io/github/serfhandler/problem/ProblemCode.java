@@ -152,7 +152,8 @@ public enum ProblemCode {
   CHECK_OVERLOADED(137, Kind.SERVICE),
   EJECTION_INEFFECTIVE(138, Kind.SERVICE),
   ADDRESS_REASSIGNED(139, Kind.NODE),
-  REMOVAL_FAILED(140, Kind.NODE);
+  REMOVAL_FAILED(140, Kind.NODE),
+  FILES_POLLED(141, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

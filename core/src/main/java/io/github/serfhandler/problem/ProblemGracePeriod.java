@@ -1,6 +1,7 @@
 package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +40,8 @@ public final class ProblemGracePeriod {
       List<String> keys = keys(problem);
       keys.forEach(key -> next.put(key, before.getOrDefault(key, now)));
       if (keys.stream()
-          .anyMatch(key -> now - next.getOrDefault(key, now) >= gracePeriod.toNanos())) {
+          .anyMatch(
+              key -> Reactions.isDue(next.getOrDefault(key, now) + gracePeriod.toNanos() - now))) {
         lasting.add(problem);
       }
     }

@@ -5,7 +5,10 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -62,8 +65,8 @@ public final class ProblemList {
   @GuardedBy("this")
   private final Map<String, Problem> awaited = new HashMap<>();
 
-  private volatile List<Problem> last = List.of();
-  private volatile List<Problem> lastOwn = List.of();
+  private final Tracked<List<Problem>> last = new Tracked<>(List.of());
+  private final Tracked<List<Problem>> lastOwn = new Tracked<>(List.of());
   private volatile Map<String, Long> lastFound = Map.of();
   private volatile Supplier<Map<String, Long>> elsewhere = Map::of;
   private volatile Predicate<Problem> hasEnded = saved -> false;
@@ -190,20 +193,24 @@ public final class ProblemList {
     }
     awaited.keySet().removeIf(one -> next.containsKey(one) || now - started > REDETECTION_MILLIS);
     awaited.values().removeIf(hasEnded);
+    if (!awaited.isEmpty()) {
+      Reactions.pollIn(Duration.ofSeconds(1));
+    }
     times = next;
     lastFound = Collections.unmodifiableMap(detectionTimes);
-    last =
+    List<Problem> all =
         OverloadSymptoms.merge(problems, self).stream()
             .sorted(WORST_FIRST)
             .limit(MAX_PROBLEMS)
             .toList();
-    lastOwn =
+    lastOwn.set(
         problems.stream()
             .limit(MAX_PROBLEMS)
             .filter(one -> ofThisNode.contains(one.statement()))
-            .toList();
+            .toList());
+    last.set(all);
     onEvaluated.run();
-    return last;
+    return all;
   }
 
   private static void add(Problem problem, Map<Problem, Problem> found) {
@@ -220,7 +227,7 @@ public final class ProblemList {
 
   /** Returns the result of the last {@link #evaluate}. */
   public List<Problem> last() {
-    return last;
+    return last.get();
   }
 
   /**
@@ -228,7 +235,7 @@ public final class ProblemList {
    * these only from this node.
    */
   public List<Problem> lastOwn() {
-    return lastOwn;
+    return lastOwn.get();
   }
 
   /** Serializes problems in the format of the status file. */
@@ -249,7 +256,7 @@ public final class ProblemList {
    * each problem.
    */
   public void collect(MetricSink sink) {
-    List<Problem> problems = last;
+    List<Problem> problems = last.get();
     sink.gauge(
         "serf_handler_problems",
         "Number of problems that serf-handler status shows, excluding notes.",

@@ -2,6 +2,7 @@ package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.util.Trigger;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +21,7 @@ public final class RecentIncidents {
 
   private static final String MORE = "further incidents have occurred";
 
+  private final Trigger changes = new Trigger();
   private final LongSupplier nanoTime;
 
   /** When each problem last occurred. */
@@ -39,6 +41,7 @@ public final class RecentIncidents {
     boolean hasRoom = occurred.size() < MAX_SUMMARIES || occurred.containsKey(problem);
     Problem shown = hasRoom ? problem : problem(severity, ProblemCode.MORE_INCIDENTS, MORE);
     occurred.put(shown, nanoTime.getAsLong());
+    changes.fire();
   }
 
   private static Problem problem(Severity severity, ProblemCode code, String summary) {
@@ -49,6 +52,7 @@ public final class RecentIncidents {
 
   /** Returns the incidents of the last ten minutes. */
   public synchronized List<Problem> problems() {
+    changes.track();
     expire();
     return List.copyOf(occurred.keySet());
   }

@@ -29,6 +29,7 @@ public final class DiskAccess implements AutoCloseable {
   /** How long slow operations are remembered if no fsync follows them. */
   private static final Duration MEMORY = Duration.ofSeconds(30);
 
+  private static final Trigger BEGINNINGS = new Trigger();
   private static final Tracker PROCESS = new Tracker();
   private static final ThreadLocal<Boolean> IS_FORBIDDEN = new ThreadLocal<>();
   private static final Set<Object> FORBIDDEN_LOCKS = Collections.newSetFromMap(new WeakHashMap<>());
@@ -57,6 +58,7 @@ public final class DiskAccess implements AutoCloseable {
     check(file);
     DiskAccess access = new DiskAccess(file, isSync, System.nanoTime());
     PROCESS.began(access);
+    BEGINNINGS.fire();
     return access;
   }
 
@@ -68,6 +70,14 @@ public final class DiskAccess implements AutoCloseable {
   /** Returns the file of the last slow operation while the disk is stalled; otherwise empty. */
   public static Optional<Path> stalled() {
     return PROCESS.stalled(System.nanoTime());
+  }
+
+  /** Makes the current task of {@link Reactions} run whenever a stall can begin. */
+  public static void trackStalls() {
+    BEGINNINGS.track();
+    if (PROCESS.isBusy()) {
+      Reactions.pollIn(Duration.ofSeconds(1));
+    }
   }
 
   /** Runs a task that must not touch a file. */
@@ -131,6 +141,10 @@ public final class DiskAccess implements AutoCloseable {
 
     @GuardedBy("this")
     private long slowNanos;
+
+    synchronized boolean isBusy() {
+      return !running.isEmpty();
+    }
 
     synchronized void began(DiskAccess access) {
       running.add(access);

@@ -115,6 +115,7 @@ class ChangeLoggerTest {
   @Test
   void writesChangesAtMostOnceASecond() {
     pass(SELF);
+    logger.writeStatus();
     Member renamed = member("node9", MemberStatus.ALIVE, "products=p", "p.service_type=");
     logger.passed(discovery.pass("node9", List.of(renamed)));
     assertThat(status("agentName")).isEqualTo("\"node1\"");

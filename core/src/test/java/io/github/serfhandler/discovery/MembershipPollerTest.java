@@ -30,6 +30,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -117,7 +118,7 @@ class MembershipPollerTest {
             this::nanoTime,
             events.lines::add);
     SnapshotPipeline pipeline =
-        new SnapshotPipeline(discovery, List.of(events), MAX, this::nanoTime, () -> {}, () -> {});
+        new SnapshotPipeline(discovery, List.of(events), this::nanoTime, () -> {}, () -> {});
     FollowSettings settings = new FollowSettings(probe, MIN, MAX, RETRY_MAX);
     return new Stages(
         new MembershipPoller(
@@ -304,6 +305,20 @@ class MembershipPollerTest {
   }
 
   @Test
+  void servesEachChangeOfABurstButWritesFew() throws IOException {
+    for (int port = 1; port <= 100; port++) {
+      agent.changed(SELF, web("node2", MemberStatus.ALIVE, port));
+      follower.step();
+      clock.advance(Duration.ofMillis(10));
+    }
+    clock.advance(Duration.ofMillis(250));
+    follower.step();
+    assertThat(events.read).hasSize(100);
+    assertThat(events.passes).hasSizeLessThan(12);
+    assertThat(text()).contains("\"port\": 100");
+  }
+
+  @Test
   void pausesAtMostTwoSeconds() {
     follower.step();
     agent.cost(Duration.ofMinutes(1));
@@ -327,33 +342,35 @@ class MembershipPollerTest {
   }
 
   @Test
-  void isQuietFiveSecondsAfterTheLastChange() {
+  void aProbeWithoutAChangeBuildsAndWritesNothing() {
     follower.step();
-    clock.advance(Duration.ofSeconds(4));
-    follower.step();
-    assertThat(follower.pipeline.isFast()).isTrue();
-    clock.advance(Duration.ofSeconds(1));
-    assertThat(follower.pipeline.isFast()).isFalse();
-    follower.pipeline.refresh();
-    follower.step();
-    assertThat(follower.pipeline.isFast()).isTrue();
+    for (int i = 0; i < 500; i++) {
+      clock.advance(follower.step());
+    }
+    assertThat(events.read).hasSize(1);
+    assertThat(events.passes).hasSize(1);
   }
 
   @Test
-  void pollsMoreOftenForSomeSecondsAfterAChange() {
-    Duration slow = Duration.ofMillis(250);
-    Duration fast = Duration.ofMillis(75);
-    follower = follower(slow, new JsonRenderer());
+  void aLargeClusterWaitsForEventsUnlessAMemberHasOnlyTags() {
+    Member[] members = new Member[100];
+    Arrays.setAll(
+        members,
+        i ->
+            i == 0
+                ? SELF
+                : Fixtures.member("web" + i, MemberStatus.ALIVE, "svc=p/web:80", "record=1"));
+    agent.changed(members);
     follower.step();
-    assertThat(follower.step()).isEqualTo(fast);
-    clock.advance(Duration.ofSeconds(5));
-    assertThat(follower.step()).isEqualTo(slow);
-    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 81));
+    assertThat(untilNextReading()).as("without an event stream").isEqualTo(MIN);
+    follower.poller.expectHints();
+    untilNextReading();
+    assertThat(untilNextReading()).isEqualTo(MAX);
+
+    members[1] = web("web1", MemberStatus.ALIVE, 80);
+    agent.changed(members);
     follower.step();
-    clock.advance(Duration.ofMillis(4999));
-    assertThat(follower.step()).isEqualTo(fast);
-    clock.advance(Duration.ofMillis(1));
-    assertThat(follower.step()).isEqualTo(slow);
+    assertThat(untilNextReading()).isEqualTo(MIN);
   }
 
   @Test
@@ -576,8 +593,12 @@ class MembershipPollerTest {
     assertThat(text()).contains("\"node1\"");
     Files.writeString(json(), "edited");
     clock.advance(Duration.ofSeconds(3));
-    follower.step();
-    assertThat(text()).contains("\"node1\"");
+    Awaitility.await()
+        .untilAsserted(
+            () -> {
+              follower.step();
+              assertThat(text()).contains("\"node1\"");
+            });
   }
 
   @Test
@@ -595,7 +616,7 @@ class MembershipPollerTest {
   }
 
   @Test
-  void repeatsAChangeAtOnceIfAListenerHasThrown() {
+  void repeatsAChangeIfAListenerHasThrown() {
     Runnable fault =
         () -> {
           throw new IllegalStateException("a fault");
@@ -604,9 +625,11 @@ class MembershipPollerTest {
     events.onPass = fault;
     assertThatThrownBy(follower::step).hasMessage("a fault");
     events.onRead = () -> {};
+    clock.advance(Duration.ofSeconds(1));
     assertThatThrownBy(follower::step).hasMessage("a fault");
     assertThat(events.read).hasSize(1);
     events.onPass = () -> {};
+    clock.advance(Duration.ofSeconds(1));
     follower.step();
     assertThat(events.passes).hasSize(2).last().matches(pass -> !pass.updated().isEmpty());
   }

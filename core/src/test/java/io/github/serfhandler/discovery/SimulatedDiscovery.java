@@ -11,7 +11,6 @@ import io.github.serfhandler.files.FileStore;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -60,9 +59,7 @@ public final class SimulatedDiscovery {
             view = snapshot.view();
           }
         };
-    pipeline =
-        new SnapshotPipeline(
-            discovery, List.of(listener), Duration.ofMinutes(1), nanoTime, () -> {}, () -> {});
+    pipeline = new SnapshotPipeline(discovery, List.of(listener), nanoTime, () -> {}, () -> {});
   }
 
   /** Returns the instances that the node uses, given the endpoints that fail for it. */

@@ -10,6 +10,8 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.util.HeapTrimmer;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -30,16 +32,8 @@ final class Agent implements AutoCloseable {
           .because("files, DNS and the API may be out of date")
           .fix("find the cause in the log of serf-handler on that node");
 
-  /** The interval of housekeeping and status reports while CPU time is short. */
-  private static final long YIELDING_NANOS = Duration.ofSeconds(5).toNanos();
-
-  /** The interval of housekeeping while a small cluster changes. */
-  private static final long FAST_NANOS = Duration.ofMillis(75).toNanos();
-
-  private static final long EVALUATION_NANOS = Duration.ofSeconds(1).toNanos();
-
   private final Context context;
-  private final Registry registry = new Registry();
+  private final Registry registry;
   private final StatusModule status;
   private final DiscoveryModule discovery;
   private final Runnable wake;
@@ -49,14 +43,15 @@ final class Agent implements AutoCloseable {
   /** The last internal error of each stage of discovery that is failing. */
   private final Map<String, String> errors = new ConcurrentHashMap<>();
 
+  private final Trigger newErrors = new Trigger();
+
   /** The error with which a stage has exhausted the heap; null if none has. */
   private volatile @Nullable OutOfMemoryError exhaustion;
-
-  private long nextHousekeeping = System.nanoTime();
 
   /**
    * Starts the modules. If one fails, those that have started are closed.
    *
+   * @param daemon the tasks of the daemon itself
    * @param wake ends the wait before the next {@link #step}; any thread may call it
    */
   Agent(
@@ -65,21 +60,40 @@ final class Agent implements AutoCloseable {
       AgentConnection connection,
       DaemonState state,
       Timing timing,
+      AgentModule daemon,
       Runnable wake)
       throws IOException, InterruptedException {
     FileStore store = Factories.store(Context::warn);
     context = new Context(settings, workload, connection, state, timing, store, new NodeRecords());
     this.wake = wake;
+    registry = new Registry(wake, evaluation::signal);
     boolean started = false;
     try {
       status = registry.add(new StatusModule(context));
+      daemon.register(registry);
       workload.warnings(settings).forEach(Context::warn);
       if (workload.mode() == Mode.AGENT) {
         state.serfKey().migrate(store, context.confDir(), Daemon.LOG);
       }
       Modules.start(context, registry);
       discovery = registry.add(new DiscoveryModule(context, registry, wake));
-      registry.report(Duration.ZERO, () -> errors.isEmpty() ? List.of() : List.of(STALLED));
+      registry.report("internal errors", Duration.ZERO, this::problems);
+      registry.onDisk.add(
+          "TEMP",
+          Duration.ZERO,
+          () -> {
+            Reactions.pollIn(Registry.SPACING);
+            registry.housekeeping.forEach(Runnable::run);
+          });
+      registry.inMemory.add(
+          "TEMP",
+          Duration.ZERO,
+          () -> {
+            Reactions.pollIn(Registry.SPACING);
+            registry.afterEvaluation.forEach(Runnable::run);
+          });
+      // This task is the last, so that its first run has the results of all sources.
+      registry.inMemory.add("problems", Duration.ZERO, status::evaluateProblems);
       // Each of these three calls replaces the contributions of the previous agent.
       connection.onUserEvent(event -> registry.userEvents.forEach(one -> one.accept(event)));
       state.problems().own("modules", registry::problems);
@@ -89,7 +103,8 @@ final class Agent implements AutoCloseable {
           task -> guarded("members", task),
           task -> guarded("snapshots", watched("snapshots", task)));
       registry.lifecycle.add(Part.DISCOVERY, evaluation::close);
-      evaluation.startWithoutDisk("problems", watched("problems", this::evaluate), Daemon.LOG);
+      evaluation.startWithoutDisk(
+          "problems", watched("problems", registry.inMemory::run), Daemon.LOG);
       started = true;
     } finally {
       if (!started) {
@@ -99,8 +114,9 @@ final class Agent implements AutoCloseable {
   }
 
   /**
-   * Writes the files of the latest snapshot, does the housekeeping, and returns the delay until the
-   * next step. This may wait for the disk, which delays nothing that is served from memory.
+   * Writes the files of the latest snapshot, saves the state that has changed, and returns the
+   * delay until the next step. This may wait for the disk, which delays nothing that is served from
+   * memory.
    */
   Duration step() throws InterruptedException {
     OutOfMemoryError fatal = exhaustion;
@@ -131,6 +147,7 @@ final class Agent implements AutoCloseable {
             error.equals(errors.put(stage, error)) ? Level.DEBUG : Level.ERROR,
             "internal error; the generated files may be out of date; retrying",
             e);
+        newErrors.fire();
         return context.timing().errorRetry().toNanos();
       }
     };
@@ -140,38 +157,21 @@ final class Agent implements AutoCloseable {
     return context.state().watchdog().watch(name, task);
   }
 
-  private long update() {
-    boolean isYielding = discovery.poller.isYielding();
-    boolean isDue = System.nanoTime() - nextHousekeeping >= 0;
-    if (isDue) {
-      long interval = isYielding ? YIELDING_NANOS : context.timing().housekeeping().toNanos();
-      nextHousekeeping = System.nanoTime() + interval;
-    }
-    try {
-      long next = discovery.pipeline.write();
-      boolean isFast = discovery.pipeline.isFast();
-      if (isDue || isFast) {
-        registry.housekeeping.forEach(Runnable::run);
-        heap.trim();
-      }
-      status.logger.writeStatus();
-      status.machine.update();
-      return Math.min(next, isFast ? FAST_NANOS : nextHousekeeping - System.nanoTime());
-    } finally {
-      if (isDue) {
-        registry.afterHousekeeping.forEach(Runnable::run);
-      }
-      status.writeProblems();
-    }
+  private List<Problem> problems() {
+    newErrors.track();
+    return errors.isEmpty() ? List.of() : List.of(STALLED);
   }
 
-  /** Evaluates the problems, which goes on while the main thread waits for the disk. */
-  private long evaluate() {
-    if (status.evaluateProblems()) {
-      wake.run();
+  private long update() {
+    long nextWrite;
+    long nextTask;
+    try {
+      nextWrite = discovery.pipeline.write();
+    } finally {
+      nextTask = registry.onDisk.run();
     }
-    registry.afterEvaluation.forEach(Runnable::run);
-    return discovery.poller.isYielding() ? YIELDING_NANOS : EVALUATION_NANOS;
+    heap.trim();
+    return Math.min(nextWrite, nextTask);
   }
 
   /** See {@link StatusModule#hasNewKey}. */

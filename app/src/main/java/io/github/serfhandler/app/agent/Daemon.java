@@ -7,8 +7,8 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.AgentLock;
-import io.github.serfhandler.app.diagnostics.MachineProblems;
 import io.github.serfhandler.app.doctor.SettingsCheck;
 import io.github.serfhandler.app.log.BackgroundLog;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
@@ -37,6 +37,8 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.util.Tracked;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -75,8 +77,11 @@ public final class Daemon {
   private final Timing timing;
   private final DaemonState state = DaemonState.create(this::client, this::stats);
 
+  /** Registers the problems of the process with each agent. */
+  private final AgentModule reports;
+
   /** Why the last reload was rejected; empty if it succeeded. */
-  private volatile List<Problem> settingsProblems = List.of();
+  private final Tracked<List<Problem>> settingsProblems = new Tracked<>(List.of());
 
   /** The settings in effect. */
   private volatile Settings latest;
@@ -118,16 +123,23 @@ public final class Daemon {
           problems.collect(sink);
         });
     metrics.source("log", log::collect);
-    problems.own("log", log::problems);
-    problems.own("disk", MachineProblems::stalledDisk);
-    problems.own("watchdog", state.watchdog()::problems);
-    problems.own("reload", () -> settingsProblems);
     RecentIncidents incidents = new RecentIncidents(System::nanoTime);
     StderrLoggerFinder.onIncident(incidents::add);
-    problems.own("incidents", incidents::problems);
+
     long exitedAt = memoryFile(settings).read(0L, JsonValue::asLong);
     List<Problem> memory = List.of(OutOfMemory.problem("serf-handler"));
-    problems.own("memory", () -> OutOfMemory.isRecent(exitedAt) ? memory : List.of());
+    reports =
+        registry -> {
+          registry.report("log", Duration.ZERO, log::problems);
+          registry.report("watchdog", Duration.ZERO, state.watchdog()::problems);
+          registry.report("reload", Duration.ZERO, settingsProblems::get);
+          registry.report("incidents", Duration.ZERO, incidents::problems);
+          registry.report(
+              "memory", Duration.ZERO, () -> OutOfMemory.isRecent(exitedAt) ? memory : List.of());
+          // The main loop examines the lock after each step.
+          Path lockFile = AgentClient.lockFile(latest.value(SettingsTable.CONF_DIR));
+          registry.onDisk.add("lock", Registry.SPACING, () -> FileEvents.track(lockFile));
+        };
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, error) -> {
           OutOfMemory.record(error); // There may be no memory for the message.
@@ -294,7 +306,7 @@ public final class Daemon {
     }
     Agent running;
     try {
-      running = new Agent(settings, plan.work(), connection, state, timing, stop::wake);
+      running = new Agent(settings, plan.work(), connection, state, timing, reports, stop::wake);
     } catch (RuntimeException e) {
       if (old != null && old != lock) {
         unlock();
@@ -409,11 +421,11 @@ public final class Daemon {
   }
 
   private void settingsRejected(RuntimeException e) {
-    settingsProblems =
+    settingsProblems.set(
         List.of(
             Problem.critical(ProblemCode.SETTINGS_REJECTED, "the new settings are not in effect")
                 .because(oneLine(e))
-                .fix("correct the settings, then run: systemctl reload serf-handler"));
+                .fix("correct the settings, then run: systemctl reload serf-handler")));
   }
 
   /** Reloads the settings and prepares their work. Returns null if they are rejected. */
@@ -438,7 +450,7 @@ public final class Daemon {
           changes.isEmpty() ? "none changed" : "changed: " + String.join(", ", changes);
       String note = "settings reloaded (%s); %s".formatted(cause, changed);
       Plan next = plan(settings, plan, Workload::checked, note);
-      settingsProblems = List.of();
+      settingsProblems.set(List.of());
       return next;
     } catch (RuntimeException e) {
       settingsRejected(e);

@@ -33,7 +33,7 @@ final class DiscoveryModule implements AgentModule {
   private static final Duration MAX_LOAD_AGE = Duration.ofSeconds(2);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-  final MembershipPoller poller;
+  private final MembershipPoller poller;
   final SnapshotPipeline pipeline;
   private final WorkerThread polling = new WorkerThread();
   private final WorkerThread building = new WorkerThread();
@@ -71,12 +71,7 @@ final class DiscoveryModule implements AgentModule {
         };
     pipeline =
         new SnapshotPipeline(
-            discovery,
-            registry.listeners(),
-            intervals.membersMax(),
-            System::nanoTime,
-            building::signal,
-            wake);
+            discovery, registry.listeners(), System::nanoTime, building::signal, wake);
     poller =
         new MembershipPoller(
             budget::readStats, members, pipeline, intervals, System::nanoTime, new CpuShortage());
@@ -102,10 +97,14 @@ final class DiscoveryModule implements AgentModule {
   public void register(Registry registry) {
     context.records().onChange(this::refresh);
     context.state().network().follow(pipeline::served, poller::silence);
+    context.state().metrics().follow(poller::silence);
     registry.lifecycle.add(Part.DISCOVERY, this::stop);
     selection.start();
-    registry.report(context.timing().overloadGrace(), poller::problems);
+    registry.report("CPU time", context.timing().overloadGrace(), poller::problems);
     context.connection().onMemberEvent(this::pollSoon);
+    if (context.workload().proxy().isPresent()) {
+      poller.expectHints();
+    }
     if (context.workload().mode() == Mode.AGENT || !context.workload().files().isEmpty()) {
       MetadataWatcher published = context.state().configuration().metadata(context.settings());
       Consumer<PublishedMetadata> listener =

@@ -5,14 +5,14 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -40,6 +40,12 @@ final class Registry {
     METADATA
   }
 
+  /** The minimum time between two runs of a task that saves or reports the daemon's state. */
+  static final Duration SPACING = Duration.ofSeconds(1);
+
+  /** Such a task lets messages and responses leave first. */
+  private static final Duration DELAY = Duration.ofMillis(50);
+
   final Lifecycle lifecycle = new Lifecycle();
 
   /** The sources of metrics, which any thread may call. */
@@ -51,20 +57,30 @@ final class Registry {
   /** The receivers of user events, which run on the event thread and must not block. */
   final List<Consumer<UserEvent>> userEvents = new ArrayList<>();
 
-  /** The tasks that run every {@link Timing#housekeeping}, and while a small cluster changes. */
+  /** TEMP: polled every second. Use {@link #onDisk}. */
   final List<Runnable> housekeeping = new ArrayList<>();
 
-  /** The tasks that run every {@link Timing#housekeeping}, even after an internal error. */
-  final List<Runnable> afterHousekeeping = new ArrayList<>();
+  final List<Runnable> afterHousekeeping = housekeeping;
 
-  /** The tasks that run after each evaluation of the problems. They must not block. */
+  /** TEMP: polled every second. Use {@link #inMemory}. */
   final List<Runnable> afterEvaluation = new ArrayList<>();
+
+  /** The tasks of the main thread, which may wait for the disk. */
+  final Reactions onDisk;
+
+  /** The tasks of the thread that evaluates the problems. They must not block. */
+  final Reactions inMemory;
 
   /** The tasks that run when the daemon stops without waiting for work in progress. */
   final List<Runnable> onForcedStop = new ArrayList<>();
 
   private final Map<Stage, List<SnapshotListener>> listeners = new EnumMap<>(Stage.class);
   private final List<Supplier<List<Problem>>> problems = new ArrayList<>();
+
+  Registry(Runnable wakeMain, Runnable wakeEvaluation) {
+    onDisk = new Reactions(System::nanoTime, DELAY, wakeMain);
+    inMemory = new Reactions(System::nanoTime, DELAY, wakeEvaluation);
+  }
 
   /** Registers a module, and returns it for the modules that depend on it. */
   <M extends AgentModule> M add(M module) {
@@ -83,17 +99,58 @@ final class Registry {
   /**
    * Reports each problem of a source once it has lasted for the grace period. The source must be
    * thread-safe, and must neither block nor touch a file.
+   *
+   * <p>The source must track every input and deadline that can start a problem; see {@link
+   * Reactions}. While it has a problem, whose text may contain counts and times, it runs every
+   * second.
    */
-  void report(Duration gracePeriod, Supplier<List<Problem>> source) {
-    ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, System::nanoTime);
-    problems.add(() -> filter.lasting(source.get()));
+  void report(String name, Duration gracePeriod, Supplier<List<Problem>> source) {
+    add(inMemory, name, gracePeriod, source);
   }
 
-  /** Like {@link #report}, for a source that reads files, and is therefore part of housekeeping. */
-  void reportFromDisk(Duration gracePeriod, Supplier<List<Problem>> source) {
-    AtomicReference<List<Problem>> last = new AtomicReference<>(List.of());
-    afterHousekeeping.add(() -> last.set(source.get()));
-    report(gracePeriod, () -> Objects.requireNonNull(last.get()));
+  /** Like {@link #report}, for a source that reads files. */
+  void reportFromDisk(String name, Duration gracePeriod, Supplier<List<Problem>> source) {
+    add(onDisk, name, gracePeriod, source);
+  }
+
+  private void add(
+      Reactions tasks, String name, Duration gracePeriod, Supplier<List<Problem>> source) {
+    ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, System::nanoTime);
+    Tracked<List<Problem>> lasting = new Tracked<>(List.of());
+    problems.add(lasting::get);
+    tasks.add(
+        name,
+        SPACING,
+        () -> {
+          List<Problem> found = source.get();
+          if (!found.isEmpty()) {
+            Reactions.resultChanged();
+            Reactions.pollIn(SPACING);
+          }
+          lasting.set(filter.lasting(found));
+        });
+  }
+
+  /** TEMP: polled every second. */
+  void report(Duration grace, Supplier<List<Problem>> source) {
+    report(
+        "polled",
+        grace,
+        () -> {
+          Reactions.pollIn(SPACING);
+          return source.get();
+        });
+  }
+
+  /** TEMP: polled every second. */
+  void reportFromDisk(Duration grace, Supplier<List<Problem>> source) {
+    reportFromDisk(
+        "polled",
+        grace,
+        () -> {
+          Reactions.pollIn(SPACING);
+          return source.get();
+        });
   }
 
   /** Returns the problems of all modules. Any thread may call this after the last registration. */

@@ -7,6 +7,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.AddressCheck;
 import io.github.serfhandler.discovery.ReassignedAddresses;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +18,7 @@ final class RetentionModule implements AgentModule, AddressCheck {
   private final ReassignedAddresses addresses;
   private final Runnable refresh;
   private final WorkerThread worker = WorkerThread.shared();
-  private volatile List<Loss> lastLosses = List.of();
+  private final Tracked<List<Loss>> lastLosses = new Tracked<>(List.of());
 
   /**
    * Creates the module.
@@ -33,13 +34,16 @@ final class RetentionModule implements AgentModule, AddressCheck {
   @Override
   public void register(Registry registry) {
     registry.lifecycle.add(Lifecycle.Part.CLUSTER, worker::close);
-    registry.housekeeping.add(addresses::save);
-    registry.report(Duration.ZERO, () -> ReassignedAddresses.problems(lastLosses));
+    registry.onDisk.add("lost nodes", Registry.SPACING, addresses::save);
+    registry.report(
+        "reassigned addresses",
+        Duration.ZERO,
+        () -> ReassignedAddresses.problems(lastLosses.get()));
   }
 
   @Override
   public Set<String> reassigned(Node self, Catalog catalog, List<Loss> losses, boolean mayBlock) {
-    lastLosses = losses;
+    lastLosses.set(losses);
     boolean wasProbing = addresses.needsProbes();
     Set<String> nodes = addresses.reassigned(self, catalog, losses, /* mayBlock= */ false);
     if (addresses.needsProbes() && !wasProbing) {

@@ -14,6 +14,7 @@ import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.ReachabilityFile;
 import io.github.serfhandler.discovery.ZoneProblems;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.Tracked;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -34,8 +35,7 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
   private final ReachabilityFile file;
   private final boolean isChecking;
   private final Optional<Set<String>> uses;
-  private volatile Reachability results;
-  private volatile boolean hasLateProbes;
+  private final Tracked<Reachability> results;
 
   /**
    * Creates the module.
@@ -54,7 +54,7 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
         settings
             .get(SettingsTable.USES)
             .map(all -> all.stream().map(ServiceName::toString).collect(Collectors.toSet()));
-    results = file.read();
+    results = new Tracked<>(file.read());
   }
 
   @Override
@@ -62,39 +62,35 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
 
     ZoneProblems problems = new ZoneProblems();
     registry.listen(Stage.COMPLETENESS, problems);
-    registry.report(Duration.ZERO, problems::failovers);
+    registry.report("zone failovers", Duration.ZERO, problems::failovers);
     registry.report(
-        Duration.ZERO, () -> context.state().requests().failoverProblems(problems.targets()));
-    registry.report(context.timing().restartGrace(), problems::unused);
-    registry.housekeeping.add(this::update);
+        "overloaded zones",
+        Duration.ZERO,
+        () -> context.state().requests().failoverProblems(problems.targets()));
+    registry.report("unused zones", context.timing().restartGrace(), problems::unused);
+    registry.onDisk.add("reachability", Registry.SPACING, () -> file.write(results.get()));
     // Ejections end with the daemon.
-    registry.lifecycle.add(Lifecycle.Part.FILES, () -> file.write(results.withEjected(Map.of())));
+    registry.lifecycle.add(
+        Lifecycle.Part.FILES, () -> file.write(results.get().withEjected(Map.of())));
   }
 
   /** Starts to request discovery passes. */
   void start() {
-    monitor.attach(results, zones, refresh);
+    monitor.attach(results.get(), zones, refresh);
     context.state().requests().onEjections(refresh);
-  }
-
-  private void update() {
-    file.write(results);
-    // An isolated Serf agent notices late probes long before it reports the first failure.
-    boolean hadLateProbes = hasLateProbes;
-    hasLateProbes = context.state().budget().hasLateProbes();
-    if (hasLateProbes && !hadLateProbes && isChecking) {
-      refresh.run();
-    }
   }
 
   @Override
   public Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss) {
-    results =
+    // An isolated Serf agent notices late probes long before it reports the first failure.
+    boolean hasLateProbes = isChecking && context.state().budget().hasLateProbes();
+    Reachability next =
         monitor
             .checkForGuard(guarded, losses, isMassLoss || hasLateProbes, this::mayCheck)
             .withFailing(monitor.failing())
             .withEjected(context.state().requests().ejected());
-    return guarded.select(results, zones);
+    results.set(next);
+    return guarded.select(next, zones);
   }
 
   @Override

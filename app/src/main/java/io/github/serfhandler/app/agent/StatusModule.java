@@ -22,6 +22,9 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
 import java.time.Duration;
@@ -31,15 +34,15 @@ import java.util.Optional;
 /** Reports the state of the Serf agent, of this machine and of the settings. */
 final class StatusModule implements AgentModule, SnapshotListener {
   final ChangeLogger logger;
-  final MachineProblems machine;
+  private final MachineProblems machine;
   private final Context context;
   private final StateFile statusFile;
   private final StateFile problemsFile;
   private final SnapshotWarnings warnings;
   private final NameConflict conflict;
   private final RejectedJoins rejectedJoins;
-  private volatile String self = "";
-  private volatile boolean isEvaluated;
+  private final Tracked<String> self = new Tracked<>("");
+  private final Tracked<Boolean> isEvaluated = new Tracked<>(false);
   private boolean isStalled;
 
   /** Whether the Serf agent rejected the RPC key in the last step. */
@@ -84,32 +87,41 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.lifecycle.add(Part.AGENT, conflict::close);
     registry.listen(Stage.SERF_AGENT_STATE, conflict, logger, context.state().metrics());
     registry.listen(Stage.DIAGNOSTICS, this);
-    registry.report(Duration.ZERO, conflict::problems);
-    registry.report(Duration.ZERO, rejectedJoins::problems);
-    registry.report(timing.restartGrace(), logger::problems);
-    registry.report(timing.overloadGrace(), context.state().budget()::problems);
-    registry.report(timing.retryGrace(), warnings::omissions);
-    registry.report(timing.retryGrace(), machine::disk);
-    registry.report(timing.restartGrace(), machine::programs);
-    registry.report(Duration.ZERO, machine::failures);
-    registry.reportFromDisk(Duration.ZERO, () -> DamagedFiles.problems(context.confDir()));
-    registry.report(timing.deploymentGrace(), machine::settings);
+    registry.report("name conflicts", Duration.ZERO, conflict::problems);
+    registry.report("rejected joins", Duration.ZERO, rejectedJoins::problems);
+    registry.report("Serf agent", timing.restartGrace(), logger::problems);
+    registry.report("gossip", timing.overloadGrace(), context.state().budget()::problems);
+    registry.report("omissions", timing.retryGrace(), warnings::omissions);
+    registry.report("ignored settings", Duration.ZERO, machine::failures);
+    registry.report("stalled disk", Duration.ZERO, this::stalledDisk);
+    registry.report("file events", Duration.ZERO, MachineProblems::fileEvents);
+    registry.reportFromDisk(
+        "disk space", timing.retryGrace(), () -> MachineProblems.disk(context.confDir()));
+    registry.reportFromDisk("missing programs", timing.restartGrace(), machine::programs);
+    registry.reportFromDisk(
+        "damaged files", Duration.ZERO, () -> DamagedFiles.problems(context.confDir()));
+    registry.reportFromDisk("changed settings", timing.deploymentGrace(), machine::settings);
+    registry.onDisk.add(ChangeLogger.STATUS_FILE, Duration.ZERO, logger::writeStatus);
+    registry.onDisk.add(ProblemList.STATUS_FILE, Duration.ZERO, this::writeProblems);
+    registry.metrics.add(
+        sink ->
+            sink.counter(
+                "serf_handler_repairs_total",
+                "Changes that only the periodic comparison found, because they caused no event.",
+                Reactions.repairs().values().stream().mapToLong(Long::longValue).sum()));
     registry.metrics.add(StderrLoggerFinder::collect);
     registry.statusFiles.put(ChangeLogger.STATUS_FILE, statusFile::latest);
     registry.statusFiles.put(ProblemList.STATUS_FILE, this::problemsText);
   }
 
-  /** Evaluates the daemon's problems, and returns whether they have changed. Thread-safe. */
-  boolean evaluateProblems() {
-    ProblemList problems = context.state().problems();
-    List<Problem> before = problems.last();
-    boolean isChanged = !problems.evaluate(self).equals(before) || !isEvaluated;
-    isEvaluated = true;
-    logStall();
-    return isChanged;
+  /** Evaluates the daemon's problems. Thread-safe. */
+  void evaluateProblems() {
+    List<Problem> unused = context.state().problems().evaluate(self.get());
+    isEvaluated.set(true);
   }
 
-  private void logStall() {
+  private List<Problem> stalledDisk() {
+    DiskAccess.trackStalls();
     List<Problem> stall = MachineProblems.stalledDisk();
     if (!stall.isEmpty() && !isStalled) {
       Daemon.LOG.log(Level.WARNING, stall.get(0).text() + ": " + stall.get(0).reason());
@@ -117,11 +129,12 @@ final class StatusModule implements AgentModule, SnapshotListener {
       Daemon.LOG.log(Level.INFO, "the disk responds again");
     }
     isStalled = !stall.isEmpty();
+    return stall;
   }
 
   /** Saves the problems for commands and for the next process. */
-  void writeProblems() {
-    if (isEvaluated) {
+  private void writeProblems() {
+    if (isEvaluated.get()) {
       problemsFile.writeStatus(ProblemList.json(context.state().problems().last()));
     }
   }
@@ -129,7 +142,9 @@ final class StatusModule implements AgentModule, SnapshotListener {
   /** Returns the content of the status file, which is current even if the disk is stalled. */
   private String problemsText() {
     JsonObject.Builder json = ProblemList.json(context.state().problems().last());
-    return isEvaluated ? json.put("pid", ProcessHandle.current().pid()).build().compact() : "";
+    return isEvaluated.get()
+        ? json.put("pid", ProcessHandle.current().pid()).build().compact()
+        : "";
   }
 
   @Override
@@ -139,7 +154,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
 
   @Override
   public void read(Snapshot snapshot) {
-    self = snapshot.self();
+    self.set(snapshot.self());
     isKeyRejected = false;
   }
 

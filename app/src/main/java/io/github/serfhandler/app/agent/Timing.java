@@ -13,7 +13,6 @@ import java.time.Duration;
  * @param deploymentGrace how long changed settings may wait for a reload before that is reported
  * @param errorRetry the delay before the next step after an internal error
  * @param keyRetry the minimum interval between two attempts with a new RPC key
- * @param housekeeping the interval of housekeeping while the members do not change
  * @param watchResponseDelay how long {@code watch} delays a response to a query, so that an {@code
  *     agent} on the same node responds first
  * @param stagingDelay how long after startup a node that requires signatures stages no version
@@ -28,7 +27,6 @@ public record Timing(
     Duration deploymentGrace,
     Duration errorRetry,
     Duration keyRetry,
-    Duration housekeeping,
     Duration watchResponseDelay,
     Duration stagingDelay,
     Duration sourceDebounce,
@@ -42,7 +40,6 @@ public record Timing(
           Duration.ofMinutes(2),
           Duration.ofSeconds(1),
           Duration.ofMinutes(1),
-          Duration.ofSeconds(1),
           Duration.ofMillis(300),
           Duration.ofSeconds(10),
           Duration.ofSeconds(1),

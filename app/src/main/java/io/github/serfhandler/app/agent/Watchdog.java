@@ -8,6 +8,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.RunQueueWait;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ final class Watchdog implements AutoCloseable {
   private final WorkerThread worker = WorkerThread.shared();
   private final LongSupplier nanoTime;
   private final BooleanSupplier isWaiting;
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
   // Confined to the task that sends the heartbeats.
   private @Nullable Step logged;
@@ -130,11 +131,11 @@ final class Watchdog implements AutoCloseable {
           Daemon.LOG.log(Level.ERROR, "the task " + one.getKey() + " hangs at " + stack);
         }
         logged = step;
-        problems = List.of(HANGS);
+        problems.set(List.of(HANGS));
         return true;
       }
     }
-    problems = List.of();
+    problems.set(List.of());
     return false;
   }
 
@@ -166,7 +167,7 @@ final class Watchdog implements AutoCloseable {
 
   /** Returns a problem while a step hangs. */
   List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   @Override

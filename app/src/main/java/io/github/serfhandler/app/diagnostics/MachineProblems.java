@@ -10,32 +10,31 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Reactions;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * Detects problems in the environment of a long-running process: a nearly full disk, a changed
- * settings file, or configured programs that do not exist. One thread updates it, and any thread
- * may read the results.
+ * settings file, or configured programs that do not exist. Thread-safe.
  */
 public final class MachineProblems {
-  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /** Free space has no events. */
+  private static final Duration DISK_INTERVAL = Duration.ofSeconds(5);
 
-  /**
-   * Interval between checks for missing programs, which rarely disappear. While some are missing,
-   * the check runs more often.
-   */
-  private static final long PROGRAMS_NANOS = TimeUnit.MINUTES.toNanos(1);
+  /** Programs rarely disappear, and may be anywhere on the PATH. */
+  private static final Duration PROGRAMS_INTERVAL = Duration.ofMinutes(1);
 
   private static final long MIN_MEBIBYTES = 16;
   private static final int MAX_SHOWN = 3;
@@ -47,20 +46,12 @@ public final class MachineProblems {
           SettingsTable.API_TOKEN_FILE,
           SettingsTable.ETCD_PASSWORD_FILE);
 
-  private final Path confDir;
-
   private final Optional<Path> settingsFile;
 
   /** The settings file and the secret files, with the versions that this process has read. */
   private final Map<Path, String> read = new LinkedHashMap<>();
 
-  private long next = System.nanoTime();
-  private long nextPrograms = next;
   private final Supplier<List<String>> missing;
-  private volatile List<Problem> disk = List.of();
-  private volatile List<Problem> programs = List.of();
-  private volatile List<Problem> settings = List.of();
-
   private final List<Problem> failures;
 
   /**
@@ -70,7 +61,7 @@ public final class MachineProblems {
    */
   public MachineProblems(Settings settings, Supplier<List<String>> missing) {
     this.missing = missing;
-    this.confDir = settings.value(SettingsTable.CONF_DIR);
+
     this.settingsFile = settings.get(SettingsTable.CONFIG).map(Path::toAbsolutePath);
     settingsFile.ifPresent(file -> read.put(file, settings.fileVersion()));
     for (Setting<Path> secret : SECRETS) {
@@ -97,24 +88,19 @@ public final class MachineProblems {
     this.failures = Stream.concat(overrides, ignored).toList();
   }
 
-  /** Looks again, if it is time. */
-  public void update() {
-    long now = System.nanoTime();
-    if (now - next < 0) {
-      return;
-    }
-    next = now + INTERVAL_NANOS;
-    disk = disk(confDir);
-    settings = changedSettings();
-    if (!programs.isEmpty() || now - nextPrograms >= 0) {
-      nextPrograms = now + PROGRAMS_NANOS;
-      programs = programs(missing.get());
-    }
-  }
-
-  /** Returns the problems with the configuration directory's disk. */
-  public List<Problem> disk() {
-    return disk;
+  /** Returns a note while a limit of the system forces this process to poll files. */
+  public static List<Problem> fileEvents() {
+    String failure = FileEvents.failure();
+    return failure.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.of(
+                    Problem.Severity.NOTE,
+                    ProblemCode.FILES_POLLED,
+                    "changes of files are noticed up to 3 s late")
+                .because(failure)
+                .fix(
+                    "raise fs.inotify.max_user_instances and fs.inotify.max_user_watches with sysctl"));
   }
 
   /** Returns a problem while a disk is stalled or very slow. Does not touch a file. */
@@ -141,7 +127,8 @@ public final class MachineProblems {
 
   /** Returns a problem if configured programs cannot run. */
   public List<Problem> programs() {
-    return programs;
+    Reactions.pollIn(PROGRAMS_INTERVAL);
+    return programs(missing.get());
   }
 
   private static List<Problem> programs(List<String> missing) {
@@ -165,11 +152,13 @@ public final class MachineProblems {
    * Returns a problem if the settings file or a secret file has changed since this process read it.
    */
   public List<Problem> settings() {
-    return settings;
+    read.keySet().forEach(FileEvents::track);
+    return changedSettings();
   }
 
   /** Checks the free space, and whether this user may write to the directory. */
   public static List<Problem> disk(Path confDir) {
+    Reactions.pollIn(DISK_INTERVAL);
     List<Problem> found = new ArrayList<>(0);
     // Not Files.getFileStore: in a chroot it does not find the root's mount point.
     long free = confDir.toFile().getUsableSpace() >> 20;

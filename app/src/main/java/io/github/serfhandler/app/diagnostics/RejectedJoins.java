@@ -6,6 +6,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Trigger;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -42,6 +43,7 @@ public final class RejectedJoins {
           "failed to receive: " + ERROR + " from=(\\S+)|Failed to join (\\S+): " + ERROR,
           Pattern.CASE_INSENSITIVE);
 
+  private final Trigger attempts = new Trigger();
   private final BooleanSupplier knowsNobody;
   private final LongSupplier nanoTime;
 
@@ -68,6 +70,7 @@ public final class RejectedJoins {
     // After a key rotation, the daemon itself pings the agent with the old key.
     if (ip != null && !isLocal(ip)) {
       lastAttempts.put(Addresses.text(ip), nanoTime.getAsLong());
+      attempts.fire();
     }
   }
 
@@ -81,6 +84,7 @@ public final class RejectedJoins {
 
   /** Returns a warning if there have been recent attempts. */
   public synchronized List<Problem> problems() {
+    attempts.track();
     long now = nanoTime.getAsLong();
     lastAttempts
         .values()

@@ -22,6 +22,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -64,7 +65,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   private @Nullable Snapshot last;
   private List<Set<String>> lastRequested = List.of();
   private Set<String> warnings = Set.of();
-  private volatile List<Problem> omissions = List.of();
+  private final Tracked<List<Problem>> omissions = new Tracked<>(List.of());
 
   /** Checks these settings and the files that they describe. */
   public SnapshotWarnings(Settings settings, List<FileSpec> files) {
@@ -94,7 +95,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
    * file whose template seems to be meant for another tool. Thread-safe.
    */
   public List<Problem> omissions() {
-    List<Problem> found = new ArrayList<>(omissions);
+    List<Problem> found = new ArrayList<>(omissions.get());
     for (FileSpec file : files) {
       List<String> ofInput = file.renderer().inputWarnings();
       if (!ofInput.isEmpty()) {
@@ -361,7 +362,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         }
       }
     }
-    omissions = List.copyOf(omitted);
+    omissions.set(List.copyOf(omitted));
   }
 
   /** Warns about a key that looks misspelt. Any other missing key may be published later. */

@@ -7,6 +7,8 @@ import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -40,6 +42,7 @@ public final class BackgroundLog extends OutputStream {
           .because("its standard error is not being read, so log lines are delayed or dropped")
           .fix("check journald, the container's log driver, or the disk of the log file");
 
+  private final Trigger starts = new Trigger();
   private final OutputStream target;
   private final LongSupplier nanoTime;
 
@@ -94,6 +97,7 @@ public final class BackgroundLog extends OutputStream {
       try {
         writer.execute(this::drain);
         busySince = nanoTime.getAsLong();
+        starts.fire();
       } catch (OutOfMemoryError | RejectedExecutionException e) {
         drain(); // No thread can be started, and the log is needed to find out why.
       }
@@ -135,7 +139,8 @@ public final class BackgroundLog extends OutputStream {
 
   /** Returns a warning while a write does not return. */
   public synchronized List<Problem> problems() {
-    return busySince != null && nanoTime.getAsLong() - busySince >= STALLED_NANOS
+    starts.track();
+    return busySince != null && Reactions.isDue(busySince + STALLED_NANOS - nanoTime.getAsLong())
         ? List.of(STALLED)
         : List.of();
   }

@@ -91,7 +91,8 @@ class AgentTest {
     DaemonState state =
         DaemonState.create(() -> Factories.client(settings), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(settings)) {
-      new Agent(settings, workload, connection, state, Timing.DEFAULT, () -> {}).close();
+      new Agent(settings, workload, connection, state, Timing.DEFAULT, registry -> {}, () -> {})
+          .close();
     } finally {
       state.network().close();
     }
@@ -102,7 +103,7 @@ class AgentTest {
     SnapshotListener handlers = new SnapshotListener() {};
     SnapshotListener first = new SnapshotListener() {};
     SnapshotListener second = new SnapshotListener() {};
-    Registry registry = new Registry();
+    Registry registry = new Registry(() -> {}, () -> {});
     registry.listen(Stage.HANDLERS, handlers);
     registry.listen(Stage.FILES, first);
     registry.listen(Stage.FILES, second);
@@ -148,7 +149,8 @@ class AgentTest {
   private static Agent start(Settings settings, AgentConnection connection, DaemonState state)
       throws Exception {
     Workload workload = Workload.agent(settings, List.of());
-    return new Agent(settings, workload, connection, state, Timing.DEFAULT, () -> {});
+    return new Agent(
+        settings, workload, connection, state, Timing.DEFAULT, registry -> {}, () -> {});
   }
 
   private Settings settings(String events) {

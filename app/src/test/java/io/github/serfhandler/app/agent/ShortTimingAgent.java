@@ -31,7 +31,6 @@ public final class ShortTimingAgent implements CommandTable {
           Timing.DEFAULT.deploymentGrace(),
           Timing.DEFAULT.errorRetry(),
           Timing.DEFAULT.keyRetry(),
-          Timing.DEFAULT.housekeeping(),
           Timing.DEFAULT.watchResponseDelay(),
           /* stagingDelay= */ Duration.ZERO,
           /* sourceDebounce= */ Duration.ZERO,

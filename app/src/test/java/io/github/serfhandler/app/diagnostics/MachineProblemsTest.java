@@ -42,7 +42,7 @@ class MachineProblemsTest {
     Settings settings = SettingsLoader.load(Map.of(), Map.of("--rpc-auth-file", key.toString()));
     MachineProblems machine = new MachineProblems(settings, () -> missing);
     Files.setLastModifiedTime(key, FileTime.from(Instant.EPOCH));
-    machine.update();
+
     assertThat(machine.settings()).singleElement().asString().contains(key + " was changed after");
     assertThat(machine.hasOnlyNewSecrets()).isTrue();
   }
@@ -59,9 +59,7 @@ class MachineProblemsTest {
   }
 
   private MachineProblems look(Settings settings) {
-    MachineProblems machine = new MachineProblems(settings, () -> missing);
-    machine.update();
-    return machine;
+    return new MachineProblems(settings, () -> missing);
   }
 
   /** FullDiskIT covers a full disk. */

@@ -8,7 +8,9 @@ import io.github.serfhandler.client.SerfCommandException.Reason;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.internal.msgpack.MsgpackReader;
 import io.github.serfhandler.client.internal.msgpack.MsgpackWriter;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +58,34 @@ public final class CommandConnection implements AutoCloseable {
   public <T> T execute(
       RpcCommand command, Deadline deadline, Consumer<MsgpackWriter> body, Decoder<T> decoder) {
     lock.lock(command, deadline);
+    try {
+      Wire kept = wire;
+      if (kept != null && System.nanoTime() - lastUse >= IDLE_NANOS) {
+        if (command == RpcCommand.STATS || command == RpcCommand.MEMBERS) {
+          // Testing the connection would cost more than these reads, which programs poll.
+          try {
+            return exchange(command, deadline, body, decoder);
+          } catch (EOFException | SocketException e) {
+            // The Serf agent has restarted since the last command, so connect again.
+          }
+        } else if (kept.ended()) {
+          drop();
+        }
+      }
+      return exchange(command, deadline, body, decoder);
+    } catch (IOException e) {
+      throw closed
+          ? closed()
+          : ClientErrors.during(command, target, deadline.timeout(), command.repeatable(), e);
+    } finally {
+      lastUse = System.nanoTime();
+      lock.unlock();
+    }
+  }
+
+  private <T> T exchange(
+      RpcCommand command, Deadline deadline, Consumer<MsgpackWriter> body, Decoder<T> decoder)
+      throws IOException {
     boolean isReusable = false;
     try {
       Wire on = open(deadline);
@@ -73,26 +103,17 @@ public final class CommandConnection implements AutoCloseable {
       T result = decoder.read(on.reader());
       isReusable = true;
       return result;
-    } catch (IOException e) {
-      throw closed
-          ? closed()
-          : ClientErrors.during(command, target, deadline.timeout(), command.repeatable(), e);
     } finally {
-      lastUse = System.nanoTime();
       if (!isReusable) {
         drop();
       }
-      lock.unlock();
     }
   }
 
   private Wire open(Deadline deadline) {
     Wire kept = wire;
     if (kept != null) {
-      if (System.nanoTime() - lastUse < IDLE_NANOS || !kept.ended()) {
-        return kept;
-      }
-      drop();
+      return kept;
     }
     Wire next = new Wire(options);
     wire = next; // Publish the connection before opening it, so that close() can abort it.

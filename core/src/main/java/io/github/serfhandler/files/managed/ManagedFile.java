@@ -15,6 +15,7 @@ import io.github.serfhandler.files.WriteResult;
 import io.github.serfhandler.render.ManagedBlock;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.Content;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.ByteBuffer;
@@ -91,6 +92,12 @@ public class ManagedFile {
   /** Returns whether an input of the renderer has changed since the last update attempt. */
   final boolean isStale() {
     return known != null && spec.renderer().isStale();
+  }
+
+  /** Returns whether the file or its renderer's input has changed, and tracks both. */
+  public final boolean needsRepair() {
+    FileEvents.track(path());
+    return externalEdit() != null || isStale();
   }
 
   /**

@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Metrics implements SnapshotListener {
   private static final Duration MAX_PAUSE = Duration.ofMinutes(5);
+
+  /** For how long the Serf agent has not responded; null if only passes confirm the state. */
+  private volatile @Nullable Supplier<Duration> silence;
 
   /** The last discovery pass and its time. */
   private record Last(PassResult result, Instant time) {}
@@ -102,6 +106,11 @@ public final class Metrics implements SnapshotListener {
     losses.addAndGet(wasReachable ? 1 : 0);
   }
 
+  /** Lets each response of the Serf agent confirm the state, even if it causes no pass. */
+  public void follow(Supplier<Duration> silence) {
+    this.silence = silence;
+  }
+
   @Override
   public void read(Snapshot snapshot) {
     latest = snapshot;
@@ -149,7 +158,7 @@ public final class Metrics implements SnapshotListener {
       out.gauge(
           "serf_handler_snapshot_timestamp_seconds",
           "Time when the Serf agent last confirmed the state of the cluster, in seconds since the Unix epoch.",
-          seconds(now.time()));
+          seconds(silence == null ? now.time() : clock.instant().minus(silence.get())));
     }
     Snapshot snapshot = latest; // As in DNS and the API, even while the disk is stalled.
     if (snapshot != null) {

@@ -88,13 +88,8 @@ final class DaemonFixture implements AutoCloseable {
             System::nanoTime,
             warning -> {});
     SnapshotPipeline pipeline =
-        new SnapshotPipeline(
-            discovery,
-            List.of(handlers),
-            FOLLOW_SETTINGS.membersMax(),
-            System::nanoTime,
-            () -> {},
-            () -> {});
+        new SnapshotPipeline(discovery, List.of(handlers), System::nanoTime, () -> {}, () -> {});
+
     MembershipPoller poller =
         new MembershipPoller(
             connection.client()::stats,
