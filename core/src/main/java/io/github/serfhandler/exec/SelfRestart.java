@@ -20,9 +20,11 @@ public final class SelfRestart {
 
   /**
    * Returns whether this process has child processes and all of them are waiting for it to exit.
+   * The {@link HeartbeatSender} is ignored.
    */
   public static boolean hasOnlyRestartChildren() {
-    List<ProcessHandle> programs = ProcessHandle.current().children().toList();
+    List<ProcessHandle> programs =
+        ProcessHandle.current().children().filter(child -> !HeartbeatSender.owns(child)).toList();
     return !programs.isEmpty() && programs.stream().allMatch(SelfRestart::isRestarting);
   }
 

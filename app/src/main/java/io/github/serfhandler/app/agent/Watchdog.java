@@ -1,8 +1,6 @@
 package io.github.serfhandler.app.agent;
 
-import io.github.serfhandler.exec.Program;
-import io.github.serfhandler.exec.ProgramResult;
-import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.exec.HeartbeatSender;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -11,7 +9,6 @@ import io.github.serfhandler.util.RunQueueWait;
 import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,10 +26,9 @@ import org.jspecify.annotations.Nullable;
  * would interrupt DNS and the API. Such a step therefore does not count. If the whole process is
  * stopped, the heartbeats end too.
  *
- * <p>Java 17 cannot send to systemd's datagram socket, so each heartbeat runs {@code
- * systemd-notify}. The unit sets {@code WATCHDOG_USEC} instead of {@code WatchdogSec}, so that the
- * first heartbeat starts the timer: a slow start is never interrupted, and neither is a daemon that
- * cannot run that program.
+ * <p>The unit sets {@code WATCHDOG_USEC} instead of {@code WatchdogSec}, so that the first
+ * heartbeat starts the timer: a slow start is never interrupted, and neither is a daemon that
+ * cannot send heartbeats.
  */
 final class Watchdog implements AutoCloseable {
   static final Duration OVERDUE = Duration.ofSeconds(10);
@@ -54,8 +50,11 @@ final class Watchdog implements AutoCloseable {
   private final BooleanSupplier isWaiting;
   private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
+  private volatile @Nullable HeartbeatSender sender;
+
   // Confined to the task that sends the heartbeats.
   private @Nullable Step logged;
+  private boolean isMeasuring;
   private boolean isArmed;
   private boolean isFailing;
 
@@ -103,26 +102,47 @@ final class Watchdog implements AutoCloseable {
         Math.min(
             MAX_INTERVAL.toNanos(),
             isRequested ? Long.parseLong(micros) * 1000 / 3 : Long.MAX_VALUE);
+    HeartbeatSender systemd = new HeartbeatSender(socket, micros);
+    sender = systemd;
     worker.start(
         "watchdog",
         () -> {
+          if (beginsMeasuring()) {
+            return Math.min(RETRY.toNanos(), interval / 2);
+          }
           if (hangs()) {
             return RETRY.toNanos();
           }
           heartbeat.run();
-          return !isRequested || notifySystemd(socket, micros) || !isArmed
-              ? interval
-              : RETRY.toNanos();
+          return !isRequested || notifySystemd(systemd) || !isArmed ? interval : RETRY.toNanos();
         },
         Daemon.LOG);
   }
 
-  /** Returns whether a step hangs, and logs where. */
+  /**
+   * Returns whether a step has newly become overdue, and if so starts to measure the waits that
+   * would excuse it. Measuring reads a file for each thread, so a healthy daemon omits it.
+   */
+  boolean beginsMeasuring() {
+    boolean wasMeasuring = isMeasuring;
+    isMeasuring = steps.values().stream().anyMatch(this::isOverdue);
+    if (wasMeasuring || !isMeasuring) {
+      return false;
+    }
+    boolean unused = isWaiting.getAsBoolean();
+    return true;
+  }
+
+  private boolean isOverdue(Step step) {
+    return nanoTime.getAsLong() - step.begin >= OVERDUE.toNanos();
+  }
+
+  /** Returns whether a step hangs, and logs where. Call {@link #beginsMeasuring} first. */
   boolean hangs() {
-    boolean isExcused = isWaiting.getAsBoolean();
+    boolean isExcused = !isMeasuring || isWaiting.getAsBoolean();
     for (Map.Entry<String, Step> one : steps.entrySet()) {
       Step step = one.getValue();
-      if (isExcused || nanoTime.getAsLong() - step.begin < OVERDUE.toNanos()) {
+      if (isExcused || !isOverdue(step)) {
         continue;
       }
       List<StackTraceElement> stack = List.of(step.thread.getStackTrace());
@@ -144,25 +164,18 @@ final class Watchdog implements AutoCloseable {
     return frame.isNativeMethod() && frame.getClassName().matches("sun\\.nio\\.fs\\..*|.*File.*");
   }
 
-  private boolean notifySystemd(String socket, String micros) throws InterruptedException {
-    Program notify =
-        new Program(
-            List.of("systemd-notify", "WATCHDOG_USEC=" + micros, "WATCHDOG=1"),
-            MAX_INTERVAL,
-            Map.of("NOTIFY_SOCKET", socket),
-            Optional.of(Path.of("/")));
-    ProgramResult result =
-        worker.awaitProgram(() -> new ProgramRunner().run(notify, ProgramRunner.NO_INPUT));
-    if (!result.succeeded()) {
+  private boolean notifySystemd(HeartbeatSender systemd) throws InterruptedException {
+    Optional<String> failure =
+        systemd.trySend() ? Optional.empty() : worker.awaitProgram(systemd::connectAndSend);
+    if (failure.isPresent()) {
       String summary = "cannot send a heartbeat to systemd's watchdog";
       Daemon.LOG.log(
           isFailing ? Level.DEBUG : Level.WARNING,
-          Incident.fallback(
-              ProblemCode.PROGRAM_MISSING, summary, summary + ": " + result.reason(notify)));
+          Incident.fallback(ProblemCode.PROGRAM_MISSING, summary, summary + ": " + failure.get()));
     }
-    isFailing = !result.succeeded();
-    isArmed |= result.succeeded();
-    return result.succeeded();
+    isFailing = failure.isPresent();
+    isArmed |= !isFailing;
+    return !isFailing;
   }
 
   /** Returns a problem while a step hangs. */
@@ -173,5 +186,9 @@ final class Watchdog implements AutoCloseable {
   @Override
   public void close() {
     worker.close();
+    HeartbeatSender systemd = sender;
+    if (systemd != null) {
+      systemd.close();
+    }
   }
 }

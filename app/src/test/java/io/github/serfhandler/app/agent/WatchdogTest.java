@@ -46,6 +46,8 @@ class WatchdogTest {
   void reportsAStepThatDoesNotEndUntilItEnds() {
     assertThat(watchdog.hangs()).isFalse();
     now.set(Watchdog.OVERDUE.toNanos());
+    assertThat(watchdog.beginsMeasuring()).isTrue();
+    assertThat(watchdog.beginsMeasuring()).isFalse();
     assertThat(watchdog.hangs()).isTrue();
     assertThat(watchdog.problems())
         .map(Problem::code)
@@ -56,9 +58,19 @@ class WatchdogTest {
   }
 
   @Test
+  void measuresNoWaitsWhileNoStepIsOverdue() {
+    AtomicBoolean hasMeasured = new AtomicBoolean();
+    Watchdog healthy = new Watchdog(now::get, () -> hasMeasured.getAndSet(true));
+    assertThat(healthy.beginsMeasuring()).isFalse();
+    assertThat(healthy.hangs()).isFalse();
+    assertThat(hasMeasured).isFalse();
+  }
+
+  @Test
   void doesNotActWhileTheProcessWaitsForItsDiskOrForCpuTime() {
     isWaiting.set(true);
     now.set(Duration.ofHours(1).toNanos());
+    assertThat(watchdog.beginsMeasuring()).isTrue();
     assertThat(watchdog.hangs()).isFalse();
   }
 }
