@@ -16,6 +16,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -253,6 +254,29 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "client.internal..");
+
+  /** Some records write out {@code equals} to start faster, and must not forget a new component. */
+  @ArchTest
+  static void recordsCompareAllTheirComponents(JavaClasses classes) {
+    Set<String> ownEquality =
+        Set.of("Check", "GuardState", "Instance", "Node", "Section", "Setting", "Update");
+    Set<String> ignored = new HashSet<>();
+    for (JavaClass type : classes) {
+      if (!type.isRecord() || ownEquality.contains(type.getSimpleName())) {
+        continue;
+      }
+      Set<String> read = new HashSet<>();
+      type.getMethod("equals", Object.class)
+          .getFieldAccesses()
+          .forEach(one -> read.add(one.getName()));
+      // The generated method accesses no field directly.
+      type.getFields().stream()
+          .filter(field -> !read.isEmpty() && !field.getModifiers().contains(JavaModifier.STATIC))
+          .filter(field -> !read.contains(field.getName()))
+          .forEach(field -> ignored.add(type.getSimpleName() + "." + field.getName()));
+    }
+    assertThat(ignored).isEmpty();
+  }
 
   @ArchTest
   static final ArchRule ONLY_THE_ENTRY_POINTS_USE_COMMANDS =

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The service IDs, names and checks of an instance as its application registered them, for the
@@ -260,5 +261,19 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
 
   private static boolean isSet(JsonObject json, String name) {
     return json.member(name).equals(Optional.of(JsonValue.of(true)));
+  }
+
+  // Written out, because linking the generated methods would slow down each start.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return this == other
+        || (other instanceof Listing that
+            && entries.equals(that.entries)
+            && isInMaintenance == that.isInMaintenance);
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * entries.hashCode() + Boolean.hashCode(isInMaintenance);
   }
 }

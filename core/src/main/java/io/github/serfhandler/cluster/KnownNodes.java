@@ -17,11 +17,13 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The other nodes that this node has seen in its cluster, with their addresses. Used to detect a
@@ -304,6 +306,38 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           json.member("silent_until").map(JsonValue::asLong).orElse(0L),
           Port.UNKNOWN,
           json.member("ephemeral").map(JsonValue::asBoolean).orElse(false));
+    }
+
+    // Written out, because linking the generated methods would slow down each start.
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return this == other
+          || (other instanceof Known that
+              && address.equals(that.address)
+              && status.equals(that.status)
+              && isListed == that.isListed
+              && since == that.since
+              && failedAt == that.failedAt
+              && hasHandler == that.hasHandler
+              && release.equals(that.release)
+              && silentUntil == that.silentUntil
+              && port.equals(that.port)
+              && isEphemeral == that.isEphemeral);
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(
+          address,
+          status,
+          isListed,
+          since,
+          failedAt,
+          hasHandler,
+          release,
+          silentUntil,
+          port,
+          isEphemeral);
     }
   }
 
@@ -652,5 +686,20 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
         .forEach((name, known) -> nodes.put(name, Known.parse(known)));
     return new KnownNodes(
         json.required("self").asText(), json.required("address").asText(), new TreeMap<>(nodes));
+  }
+
+  // Written out, because linking the generated methods would slow down each start.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return this == other
+        || (other instanceof KnownNodes that
+            && self.equals(that.self)
+            && address.equals(that.address)
+            && nodes.equals(that.nodes));
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(self, address, nodes);
   }
 }

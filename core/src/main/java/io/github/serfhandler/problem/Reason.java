@@ -1,6 +1,7 @@
 package io.github.serfhandler.problem;
 
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,5 +140,24 @@ public record Reason(
   @Override
   public Reason cause() {
     return cause == null ? NONE : cause;
+  }
+
+  // Written out, because linking the generated methods would slow down each start.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return this == other
+        || (other instanceof Reason that
+            && code.equals(that.code)
+            && subject.equals(that.subject)
+            && address.equals(that.address)
+            && Objects.equals(since, that.since)
+            && detail.equals(that.detail)
+            && Objects.equals(cause, that.cause)
+            && verbatim.equals(that.verbatim));
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(code, subject, address, since, detail, cause, verbatim);
   }
 }

@@ -3,6 +3,7 @@ package io.github.serfhandler.source;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
+import java.util.Objects;
 
 /**
  * The pattern of a source's key names, with the placeholders {@code PRODUCT} and {@code KEY}, such
@@ -129,5 +130,11 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
   @Override
   public String toString() {
     return storeKey(new Key(PRODUCT, KEY));
+  }
+
+  // Written out, because linking the generated method would slow down each start.
+  @Override
+  public int hashCode() {
+    return Objects.hash(productFirst, head, between, tail);
   }
 }

@@ -17,6 +17,7 @@ import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.util.BlockingHttpClient;
 import io.github.serfhandler.util.FileLock;
+import io.github.serfhandler.util.LazyLogger;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.SocketTimeoutException;
@@ -45,7 +46,7 @@ import java.util.function.Supplier;
  * caller, through {@link #timeoutWarning}.
  */
 public final class AgentClient {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+  private static final System.Logger LOG = new LazyLogger("io.github.serfhandler.health");
   private static final int MAX_BYTES = 64 * 1024 * 1024;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 

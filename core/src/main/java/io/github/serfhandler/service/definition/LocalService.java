@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -362,5 +363,11 @@ public record LocalService(
     }
     String text = inCatalog().toString();
     return product.isEmpty() ? text.substring(1) : text;
+  }
+
+  // Written out, because linking the generated method would slow down each start.
+  @Override
+  public int hashCode() {
+    return Objects.hash(id, product, name, port);
   }
 }

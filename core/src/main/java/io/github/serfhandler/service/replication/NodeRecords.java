@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.service.replication.RecordAge.Source;
+import io.github.serfhandler.util.LazyLogger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -229,7 +230,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * short-lived commands.
    */
   private static System.Logger log() {
-    return System.getLogger("io.github.serfhandler.record");
+    return new LazyLogger("io.github.serfhandler.record");
   }
 
   /** Adds a listener that runs after each change of a copy. The listener must not block. */
