@@ -18,6 +18,8 @@ find_java() {
   for candidate in "${SERF_HANDLER_JAVA_HOME:-}" "${JAVA_HOME:-}" /usr/lib/jvm/* /opt/java/* /usr/local/openjdk*; do
     if [ -z "$candidate" ] || [ ! -x "$candidate/bin/java" ] || [ ! -r "$candidate/release" ]; then continue; fi
     if [ "$1" = jdk ] && [ ! -x "$candidate/bin/javac" ]; then continue; fi
+    # A Debian package that is unpacked but not configured has a dangling link here, and cannot start.
+    if [ -L "$candidate/lib/jvm.cfg" ] && [ ! -e "$candidate/lib/jvm.cfg" ]; then continue; fi
     number='' build=''
     while IFS= read -r line || [ -n "$line" ]; do
       case $line in

@@ -56,6 +56,10 @@ fi
 # After an update of Java.
 /usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
 
+%transfiletriggerpostun -- /usr/lib/jvm
+# After the removal of a Java.
+/usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
+
 %preun
 if [ "$1" = 0 ]; then
   [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now serf-handler.service || :

@@ -61,6 +61,7 @@ final class CannedClient extends Thread {
     try {
       sendHttpRequests();
       sendDnsQuery();
+      TrainingRun.awaitDeferredWork();
     } catch (IOException e) {
       // The port may have been in use. The classes loaded so far are still recorded.
     }

@@ -40,7 +40,7 @@ class TrainingIT {
 
   /**
    * The classes that the training run loads, by command. Cached because a training run starts Java
-   * three times.
+   * five times.
    */
   private static final Map<String, Set<String>> TRAINED = new HashMap<>();
 
@@ -57,12 +57,7 @@ class TrainingIT {
     assertThat(event.status()).isZero();
     assertThat(folder.resolve("conf").resolve("services.json")).content().contains("product1");
     assertThat(classes("start")).isNotEmpty().isSubsetOf(trained);
-    assertThat(classes("start"))
-        .as("the first equals, hashCode or toString of a record takes 10 ms")
-        .doesNotContain("java.lang.runtime.ObjectMethods");
-    assertThat(classes("start"))
-        .as("the first System.getLogger opens every jar, which takes 20 ms")
-        .doesNotContain("jdk.internal.logger.LoggerFinderLoader");
+    assertStartsCheaply("start");
   }
 
   @Test
@@ -163,6 +158,39 @@ class TrainingIT {
         .isSubsetOf(trained);
   }
 
+  @Test
+  void includesTheClassesOfStatusAndServices() throws IOException {
+    Set<String> trained = training("commands");
+    assertThat(trained).doesNotContain("io.github.serfhandler.app.agent.Daemon");
+    String settings =
+        "{rpc.addr: '%s', conf_dir: %s, api.socket: %s, uses: [], services: [{name: product1/job, tags: [a]}]}"
+            .formatted(agent().rpcAddr(), folder.resolve("conf"), folder.resolve("api.sock"));
+    String config = "--config=" + Files.writeString(folder.resolve("settings.yml"), settings);
+    programs.start(logging("daemon"), "agent", config).awaitErr("product1/job entered rotation");
+    for (String command : List.of("status", "services")) {
+      PackagedProgram program = programs.run(logging(command), command, config);
+      assertThat(program.out()).as(program.err()).isNotEmpty();
+      // The problems of a busy machine need a few more classes.
+      assertThat(classes(command))
+          .hasSizeGreaterThan(100)
+          .filteredOn(name -> !trained.contains(name))
+          .hasSizeLessThan(10);
+    }
+    assertStartsCheaply("services");
+  }
+
+  private void assertStartsCheaply(String log) throws IOException {
+    List<String> lines = Files.readAllLines(folder.resolve(log));
+    assertThat(lines)
+        .filteredOn(line -> line.contains(" java.lang.runtime.ObjectMethods "))
+        .as("the first generated equals, hashCode or toString of a record takes 10 ms")
+        .isEmpty();
+    assertThat(lines)
+        .filteredOn(line -> line.contains(" jdk.internal.logger.LoggerFinderLoader "))
+        .as("the first System.getLogger opens every jar, which takes 20 ms")
+        .isEmpty();
+  }
+
   private SerfNode agent() {
     return SERF.start(
         SerfOptions.named("node1")
@@ -196,7 +224,7 @@ class TrainingIT {
       List<String> arguments = List.of(script, target.toString(), folder.toString(), "17", "test");
       PackagedProgram program = programs.run(child -> child.command(arguments));
       assertThat(program.status()).as(program.err()).isZero();
-      for (String one : List.of("event", "agent", "ports")) {
+      for (String one : List.of("event", "agent", "ports", "commands")) {
         assertThat(folder.resolve(one + ".status")).hasContent("0");
         TRAINED.put(one, classes(one));
       }
