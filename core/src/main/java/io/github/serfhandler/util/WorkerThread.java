@@ -193,6 +193,16 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
+  /** Makes the task run within this time. A worker with its own thread runs it at once. */
+  public void signalWithin(long nanos) {
+    SharedThreads.Job job = shared;
+    if (job == null) {
+      signal();
+    } else {
+      job.schedule(nanos);
+    }
+  }
+
   private void work(Task task, System.Logger log) {
     try {
       while (await(run(task, log))) {
