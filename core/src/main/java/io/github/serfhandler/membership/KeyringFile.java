@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.FileEvents;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -65,8 +66,12 @@ public final class KeyringFile {
     }
   }
 
-  /** Reads the file again, and returns its keys or else the last valid ones. */
+  /**
+   * Reads the file again, and returns its keys or else the last valid ones. The file becomes an
+   * input of the current task; see {@link FileEvents}.
+   */
   public synchronized Keyring current() {
+    FileEvents.track(path);
     try (FileInputStream in = new FileInputStream(path.toFile())) {
       byte[] bytes = in.readNBytes(MAX_BYTES);
       Keyring read = Arrays.equals(bytes, parsed) ? keyring : parse(bytes, path);
@@ -84,8 +89,9 @@ public final class KeyringFile {
     return keyring;
   }
 
-  /** Returns a problem if the last attempt to read the file failed. */
+  /** Returns a problem if the file cannot be read. */
   public synchronized List<Problem> readProblems() {
+    Keyring unused = current();
     return error.isEmpty()
         ? List.of()
         : List.of(
@@ -96,7 +102,7 @@ public final class KeyringFile {
 
   /** Returns a note during a rotation, and a warning once it has made no progress for a minute. */
   public synchronized List<Problem> rotationProblems() {
-    if (!keyring.isRotating()) {
+    if (!current().isRotating()) {
       return List.of();
     }
     long age = System.currentTimeMillis() - path.toFile().lastModified();

@@ -63,14 +63,14 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
             network.received(event);
           }
         });
-    registry.report(context.timing().retryGrace(), network::problems);
+    registry.report("listeners", context.timing().retryGrace(), network::problems);
     Optional<Path> path = context.settings().get(SettingsTable.METRICS_FILE);
     if (path.isPresent()) {
       MetricsFile file =
           new MetricsFile(
               path.get(), context.state().metrics(), context.store(), System::nanoTime, Daemon.LOG);
-      registry.report(Duration.ZERO, file::problems);
-      registry.afterHousekeeping.add(file::update);
+      registry.report("metrics file", Duration.ZERO, file::problems);
+      registry.onDisk.add("metrics", Duration.ZERO, file::update);
     }
   }
 }

@@ -15,6 +15,7 @@ import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.replication.DirectMessages;
 import io.github.serfhandler.service.replication.MissingRecords.Cause;
 import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.util.Reactions;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -67,8 +68,8 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
     EventRelay relay = new EventRelay(messages);
     registry.listen(Stage.REPLICATION, exchange, relay, this);
     registry.userEvents.add(relay::received);
-    registry.report(context.timing().retryGrace(), this::messageProblems);
-    registry.report(context.timing().retryGrace(), exchange::transportProblems);
+    registry.report("direct messages", context.timing().retryGrace(), this::messageProblems);
+    registry.report("record transport", context.timing().retryGrace(), exchange::transportProblems);
   }
 
   @Override
@@ -82,6 +83,9 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
 
   private List<Problem> messageProblems() {
     List<Problem> found = messages.problems();
+    if (!found.isEmpty()) {
+      Reactions.pollIn(Registry.SPACING); // The records may become necessary.
+    }
     return found.isEmpty() || !exchange.isNeeded() ? List.of() : found;
   }
 

@@ -38,11 +38,12 @@ final class ServiceModule implements AgentModule {
   public void register(Registry registry) {
     registry.lifecycle.add(Part.CHECKS, monitor::close);
     registry.listen(Stage.SERVICES, monitor);
-    registry.report(context.timing().retryGrace(), monitor::problems);
-    registry.reportFromDisk(context.timing().retryGrace(), context.state().serfKey()::problems);
+    registry.report("services", context.timing().retryGrace(), monitor::problems);
+    registry.reportFromDisk(
+        "copy of the key", context.timing().retryGrace(), context.state().serfKey()::problems);
     registry.metrics.add(monitor::collect);
     registry.statusFiles.put(
         ServiceMonitor.STATUS_FILE, () -> services.status(/* hasValues= */ true));
-    registry.housekeeping.add(services::refresh);
+    registry.onDisk.add("saved services", Registry.SPACING, services::refresh);
   }
 }

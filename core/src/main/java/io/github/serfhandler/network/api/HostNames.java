@@ -135,6 +135,7 @@ final class HostNames implements AutoCloseable {
   void startRefreshing() {
     if (!services.registrar().hostNames().isEmpty()) {
       refreshThread.start("host-names", this::refreshStep, LOG);
+      refreshThread.signalWithin(REFRESH_NANOS);
     }
   }
 
@@ -147,7 +148,7 @@ final class HostNames implements AutoCloseable {
                     LOG.log(Level.ERROR, "internal error while refreshing host names", error);
                   }
                 });
-    return REFRESH_NANOS;
+    return services.registrar().hostNames().isEmpty() ? WorkerThread.NEVER : REFRESH_NANOS;
   }
 
   /**

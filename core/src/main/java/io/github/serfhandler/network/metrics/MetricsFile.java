@@ -4,6 +4,8 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -24,7 +26,7 @@ public final class MetricsFile {
   private final LongSupplier nanoTime;
   private final Logger log;
   private long next;
-  private volatile String problem = "";
+  private final Tracked<String> problem = new Tracked<>("");
 
   /**
    * Creates a writer without writing the file yet.
@@ -41,26 +43,30 @@ public final class MetricsFile {
     this.next = nanoTime.getAsLong();
   }
 
-  /** Writes the file if the last attempt was at least 15 seconds ago. Call this periodically. */
+  /**
+   * Writes the file if the last attempt was at least 15 seconds ago. This is a task of {@link
+   * Reactions}.
+   */
   public void update() {
     long now = nanoTime.getAsLong();
-    if (now - next < 0) {
+    if (!Reactions.isDue(next - now)) {
       return;
     }
     next = now + INTERVAL.toNanos();
+    Reactions.pollIn(INTERVAL);
     try {
       var unused = store.write(file, metrics.textForNodeExporter());
-      problem = "";
+      problem.set("");
     } catch (StoreException e) {
       String text = String.valueOf(e.getMessage());
-      log.log(text.equals(problem) ? Level.DEBUG : Level.WARNING, text);
-      problem = text;
+      log.log(text.equals(problem.get()) ? Level.DEBUG : Level.WARNING, text);
+      problem.set(text);
     }
   }
 
   /** Returns a warning if the last write has failed. Thread-safe. */
   public List<Problem> problems() {
-    String reason = problem;
+    String reason = problem.get();
     return reason.isEmpty()
         ? List.of()
         : List.of(

@@ -45,9 +45,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The data consists of sections. One thread rebuilds them for each request. While a query is
  * waiting, it also does so after each snapshot, after each evaluation of the {@link ProblemList},
- * which happens every second, and after configuration changes. If a section has changed, the thread
- * wakes the queries, and each page receives only the sections that it lacks. Without an open page,
- * only the {@link NodeHistory} is kept up to date.
+ * after configuration changes, and every second for the sections that have no events. If a section
+ * has changed, the thread wakes the queries, and each page receives only the sections that it
+ * lacks. Without an open page, only the {@link NodeHistory} is kept up to date.
  */
 final class PageState implements AutoCloseable {
   private static final String ALL = "all";
@@ -56,6 +56,7 @@ final class PageState implements AutoCloseable {
   private static final long SAVE_INTERVAL_MILLIS = 60_000;
 
   private static final long CLOSE_MILLIS = 1000;
+  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Dashboard.Options options;
   private final String page;
@@ -66,6 +67,7 @@ final class PageState implements AutoCloseable {
   private final Clock clock;
   private final System.Logger log;
   private final ExecutorService executor;
+  private final WorkerThread timer = WorkerThread.shared();
   private final IndexedData<Overview> data;
 
   /** The number of requests in progress. */
@@ -129,6 +131,13 @@ final class PageState implements AutoCloseable {
     monitor.reasons().onChange(this::updateSoon);
     changes.onChange(this::updateSoon);
     problems.onEvaluated(this::updateSoon);
+    timer.start("dashboard-timer", this::tick, log);
+  }
+
+  /** The update schedules the next call, if one is needed. */
+  private long tick() {
+    executor.execute(this::update);
+    return WorkerThread.NEVER;
   }
 
   private void updateSoon() {
@@ -239,7 +248,11 @@ final class PageState implements AutoCloseable {
           runAsync(historyFile::write).whenComplete((done, error) -> OutOfMemory.record(error));
     }
     if (queries.get() > 0) {
+      timer.signalWithin(REFRESH_NANOS);
       updateSections();
+    } else if (isUnsaved) {
+      timer.signalWithin(
+          TimeUnit.MILLISECONDS.toNanos(savedAt + SAVE_INTERVAL_MILLIS - clock.millis()));
     }
   }
 
@@ -319,6 +332,7 @@ final class PageState implements AutoCloseable {
   @Override
   public void close() {
     problems.onEvaluated(() -> {});
+    timer.close();
     data.close();
     executor.execute(this::stageHistory);
     executor.shutdown();

@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 final class AnnouncedTags implements RegistryWriter.Part {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
+  static final String FILE = "announced.json";
+
   private final Registrations registrations;
   private final UnaryOperator<Node> recorded;
 
@@ -102,7 +104,7 @@ final class AnnouncedTags implements RegistryWriter.Part {
    */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
-    StateFile next = new StateFile(store, confDir, "announced.json", LOG);
+    StateFile next = new StateFile(store, confDir, FILE, LOG);
     file = next;
     version = next.fingerprint();
     if (isFirst) {
@@ -147,6 +149,8 @@ final class AnnouncedTags implements RegistryWriter.Part {
     }
     if (target.isWritten()) {
       written(state);
+    } else {
+      writer.failed();
     }
   }
 

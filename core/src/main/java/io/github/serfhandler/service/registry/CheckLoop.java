@@ -132,6 +132,8 @@ final class CheckLoop {
           announcer.failed();
         }
         services.changed();
+      } else if (check.instability().isPresent() || check.isFailingUnderLoad(services.now())) {
+        services.changes.fire();
       }
     }
   }

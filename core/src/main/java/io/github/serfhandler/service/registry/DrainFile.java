@@ -38,7 +38,7 @@ import java.util.function.UnaryOperator;
  */
 final class DrainFile {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
-  private static final String NAME = "drained.json";
+  static final String NAME = "drained.json";
   private static final String REASONS = "drain-reasons.json";
   private static final String OWNERS = "drain-owners.json";
 

@@ -17,6 +17,9 @@ import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -74,6 +77,18 @@ public final class LocalServices {
       "the disk does not respond; the change applies, and is saved as soon as the disk responds";
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** The files that {@link #refresh} reloads, syncs or recreates. */
+  private static final List<String> FILES =
+      List.of(
+          DrainFile.NAME,
+          AnnouncedTags.FILE,
+          RegistrationStore.FILE,
+          RegistrationStore.JOURNAL,
+          RegistrationStore.NODE_FILE);
+
+  /** Fires after each change that can start a problem. */
+  final Trigger changes = new Trigger();
 
   private final Clock clock;
   private final LongSupplier nanoTime;
@@ -208,14 +223,23 @@ public final class LocalServices {
 
   /**
    * Reloads the drains if another process has changed them. Also retries failed writes and
-   * recreates deleted files. This waits for the disk, but does not hold the lock meanwhile.
+   * recreates deleted files. This waits for the disk, but does not hold the lock meanwhile. As a
+   * task of {@link Reactions}, it runs when one of the files changes or a write fails.
    */
   public void refresh() {
+    writer.trackFailures();
+    Path confDir;
     AnnouncedTags announced;
     synchronized (this) {
       registrations.reports.retry();
       registrations.repair();
       announced = tags;
+      confDir = directory;
+    }
+    if (confDir != null) {
+      Path folder = confDir.resolve(StateFile.FOLDER);
+      FileEvents.track(folder);
+      FILES.forEach(name -> FileEvents.track(folder.resolve(name)));
     }
     writer.flush(commit, announced);
   }
@@ -406,6 +430,7 @@ public final class LocalServices {
     announcer.changed();
     recorder.run();
     checkLoop.wake(isRequest);
+    changes.fire();
   }
 
   /**
@@ -538,6 +563,7 @@ public final class LocalServices {
    */
   synchronized TagPlan plan(ServiceTags present) {
     tags.see(present);
+    changes.fire();
     return announcer.plan(present, ownRecord(), hasLegacyNodes());
   }
 
@@ -582,6 +608,7 @@ public final class LocalServices {
     synchronized (this) {
       tags.finish(isConfirmed);
     }
+    changes.fire();
     if (!writer.isStarted()) {
       writer.flush();
     }
@@ -630,7 +657,11 @@ public final class LocalServices {
    * them when it restarts or reloads its configuration, and they are restored within seconds.
    */
   public synchronized List<ServiceRegistration> missingIn(Node self) {
-    return announcer.missingIn(new ServiceTags(self.tags()));
+    List<ServiceRegistration> missing = announcer.missingIn(new ServiceTags(self.tags()));
+    if (!missing.isEmpty()) {
+      changes.track();
+    }
+    return missing;
   }
 
   /** Returns why a service cannot be announced, and how to fix it; empty if all can be. */
@@ -645,6 +676,7 @@ public final class LocalServices {
 
   /** Returns why the states of TTL checks would not survive a restart; empty if they would. */
   synchronized String unsavedReports() {
+    writer.trackFailures();
     return registrations.reports.problem();
   }
 

@@ -35,6 +35,9 @@ final class RegistrationStore {
   /** The file in {@link StateFile#FOLDER} that stores the services registered through the API. */
   static final String FILE = NAME + ".json";
 
+  static final String JOURNAL = NAME + ".journal";
+  static final String NODE_FILE = "node-checks.json";
+
   /** While the disk is stalled, more changes than these are saved by replacing the file. */
   private static final int MAX_CHANGES = 1000;
 
@@ -68,7 +71,7 @@ final class RegistrationStore {
     this.services = services;
     this.file = new JournaledFile(store, confDir, NAME, LOG);
     // Registrations may contain secrets in URLs.
-    this.nodeFile = new StateFile(store, confDir, "node-checks.json", FileAccess.mode(0600), LOG);
+    this.nodeFile = new StateFile(store, confDir, NODE_FILE, FileAccess.mode(0600), LOG);
   }
 
   /** Returns the entries that a previous process saved, in the order of their registration. */

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.util.Trigger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +43,7 @@ final class RegistryWriter {
   private final BackgroundWriter writer = new BackgroundWriter("services", this::write, LOG);
   private final Set<Part> changed = new LinkedHashSet<>();
   private final List<Waiter> waiters = new ArrayList<>();
+  private final Trigger failedWrites = new Trigger();
 
   /** The parts that the change in {@link #saving} has touched so far; null outside that call. */
   private @Nullable Set<Part> touched;
@@ -66,6 +68,16 @@ final class RegistryWriter {
 
   boolean isBusy() {
     return writer.isBusy();
+  }
+
+  /** Makes the current task run again after a write has failed. */
+  void trackFailures() {
+    failedWrites.track();
+  }
+
+  /** Notes a failed write, which {@link LocalServices#refresh} then retries. */
+  void failed() {
+    failedWrites.fire();
   }
 
   /** Marks a part as changed. The caller must hold the registry's lock. */
@@ -147,6 +159,9 @@ final class RegistryWriter {
             failures.put(part, e);
           }
         });
+    if (!failures.isEmpty()) {
+      failed();
+    }
     for (Waiter waiter : waiting) {
       waiter.parts.stream()
           .filter(failures::containsKey)

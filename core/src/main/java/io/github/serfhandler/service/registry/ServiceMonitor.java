@@ -26,6 +26,8 @@ import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.RateLimiter;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -43,6 +45,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,10 +127,10 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The checks that are currently running. */
   private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
 
-  private volatile boolean isAgentAvailable;
+  private final Tracked<Boolean> isAgentAvailable = new Tracked<>(false);
 
   /** Why the tags cannot be set; empty if they can. */
-  private volatile String failure = "";
+  private final Tracked<String> failure = new Tracked<>("");
 
   /** The tags of the last snapshot; null before the first. */
   private volatile @Nullable ServiceTags present;
@@ -187,7 +190,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    isAgentAvailable = false;
+    isAgentAvailable.set(false);
     boolean unused =
         services
             .checkLoop()
@@ -196,7 +199,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   @Override
   public void read(Snapshot snapshot) {
-    isAgentAvailable = true;
+    isAgentAvailable.set(true);
     services.checkRequests().update(snapshot);
     if (services.checkLoop().updateCluster(snapshot.self(), snapshot.catalog())) {
       runner.wakeup();
@@ -300,7 +303,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     ServiceTags planned = services.plan(tags).tags();
     nextPlan = size < PassLimiter.MIN_SERVICES ? now : now + size * PLAN_NANOS_PER_SERVICE;
     boolean isCurrent = planned.equals(tags);
-    failure = isCurrent ? "" : failure;
+    if (isCurrent) {
+      failure.set("");
+    }
     long pause =
         services.hasLostTags(tags) || !planned.inRotation().containsAll(tags.inRotation())
             ? nextUrgent - now
@@ -328,7 +333,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       nextUrgent = now + URGENT_NANOS;
       nextTry = now + READ_NANOS;
       retries.reset();
-      failure = "";
+      failure.set("");
     } catch (SerfInterruptedException e) {
       throw new InterruptedException("closed"); // The next process announces the services.
     } catch (SerfException | IOException e) {
@@ -336,7 +341,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
           retries.isReset() ? Level.WARNING : Level.DEBUG,
           "cannot announce the services of this node; retrying: " + e.getMessage());
       nextTry = now + retries.next().toNanos();
-      failure = String.valueOf(e.getMessage());
+      failure.set(String.valueOf(e.getMessage()));
     }
     return nextTry - now;
   }
@@ -365,6 +370,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    * cannot run.
    */
   public List<Problem> problems() {
+    services.changes.track();
     List<Problem> found = new ArrayList<>();
     String missing = services.problem();
     if (!missing.isEmpty()) {
@@ -374,11 +380,11 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                   "some services of this node are not visible to other nodes")
               .because(missing));
     }
-    if (!failure.isEmpty() && isAgentAvailable) {
+    if (!failure.get().isEmpty() && isAgentAvailable.get()) {
       found.add(
           Problem.critical(
                   ProblemCode.ANNOUNCE_FAILED, "cannot announce the health of this node's services")
-              .because(failure));
+              .because(failure.get()));
     }
     found.addAll(services.recordProblems());
     for (String service : services.undescribed()) {
@@ -456,7 +462,10 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     Map<String, String> remedies = new TreeMap<>();
     for (CheckState one : services.checks()) {
       boolean lasts =
-          one.status() == HealthStatus.WARNING && one.since().plus(LASTING_WARNING).isBefore(now);
+          one.status() == HealthStatus.WARNING
+              && Reactions.isDue(
+                  TimeUnit.NANOSECONDS.convert(
+                      Duration.between(now, one.since().plus(LASTING_WARNING))));
       ServiceState state = lasts ? services.service(one.serviceId()).orElse(null) : null;
       if (state != null && !state.drained() && state.status() == HealthStatus.WARNING) {
         String remedy = CheckLog.remedy(state.service(), one.check().kind());

@@ -22,6 +22,8 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -167,6 +169,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private final AtomicBoolean isAvailable = new AtomicBoolean();
 
+  /** Fires when a self-test fails, or is the first to pass after a failure. */
+  private final Trigger outcomes = new Trigger();
+
   /**
    * Since when self-tests have been failing although the Serf agent is neither busy nor
    * unavailable; otherwise null.
@@ -275,10 +280,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   @Override
   public boolean hasFailed() {
+    outcomes.track();
     Long since = failingSince;
     return !isAvailable()
         && since != null
-        && failureClock.getAsLong() - since > FAILURE_GRACE_PERIOD.toNanos();
+        && Reactions.isDue(since + FAILURE_GRACE_PERIOD.toNanos() + 1 - failureClock.getAsLong());
   }
 
   @Override
@@ -301,6 +307,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns why messages fail or are delayed; empty until several tests have failed. */
   public List<Problem> problems() {
+    outcomes.track();
     if (failures.get() < MAX_FAILURES) {
       return List.of();
     } else if (isRunningScript) {
@@ -585,7 +592,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       }
       due = null;
     }
+    boolean wasFailing = failures.get() > 0;
     Duration next = test();
+    if (wasFailing || failures.get() > 0) {
+      outcomes.fire();
+    }
     synchronized (this) {
       if (!next.isZero() && due == null) {
         due = System.nanoTime() + next.toNanos();

@@ -10,6 +10,8 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,6 +77,7 @@ public final class MissingRecords implements SnapshotListener {
   private final Supplier<Cause> likelyCause;
   private final LongSupplier nanoTime;
   private final System.Logger log;
+  private final Trigger gaps = new Trigger();
 
   @GuardedBy("this")
   private Catalog members = Catalog.EMPTY;
@@ -103,6 +106,9 @@ public final class MissingRecords implements SnapshotListener {
   public synchronized void read(Snapshot snapshot) {
     members = snapshot.catalog();
     update();
+    if (!missingSince.isEmpty()) {
+      gaps.fire();
+    }
   }
 
   /** Starts over, because no record can arrive while the Serf agent is unavailable. */
@@ -124,9 +130,13 @@ public final class MissingRecords implements SnapshotListener {
     missingSince = next;
   }
 
-  /** Returns one problem for each cause, and logs those that are new. Call it every second. */
+  /** Returns one problem for each cause, and logs those that are new. */
   public synchronized List<Problem> problems() {
+    gaps.track();
     update();
+    if (!missingSince.isEmpty()) {
+      Reactions.pollIn(Duration.ofSeconds(1)); // A response may be refused at any time.
+    }
     long now = nanoTime.getAsLong();
     Map<Cause, List<Node>> overdue = new EnumMap<>(Cause.class);
     for (Node node : members.nodes()) {

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.service.replication.RecordAge.Source;
 import io.github.serfhandler.util.LazyLogger;
+import io.github.serfhandler.util.Reactions;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -550,7 +551,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       reader.run();
     } else if (catalog == ofTags
         && !isChanged
-        && (resultExpiry == null || now - resultExpiry < 0)) {
+        && (resultExpiry == null || !Reactions.isDue(resultExpiry - now))) {
       return result;
     }
     awaited.keySet().removeIf(name -> catalog.node(name).isEmpty());
@@ -559,6 +560,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     ofTags = catalog;
     isChanged = false;
     result = complete(catalog, now);
+    if (resultExpiry != null) {
+      Reactions.dueIn(resultExpiry - now);
+    }
     return result;
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.replication;
 
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -129,7 +130,7 @@ final class RecordAge {
   /** Returns whether the record that a tag names should be requested. */
   boolean needsRequest(String tag, long now) {
     Long since = predecessors.get(tag);
-    return !tag.equals(hash) && (since == null || now - since > GRACE_NANOS);
+    return !tag.equals(hash) && (since == null || Reactions.isDue(since + GRACE_NANOS + 1 - now));
   }
 
   boolean isConfirmed() {

@@ -17,6 +17,8 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.RateLimiter;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -88,6 +90,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    * messages go out first.
    */
   private static final long FIRST_SAVE_NANOS = Duration.ofMillis(50).toNanos();
+
+  /** How often requests in progress are reviewed, because a response may call for another one. */
+  private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(3);
 
   private static final String FORMAT = "format";
   private static final int CURRENT_FORMAT = 6;
@@ -194,6 +199,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Whether the last message of each member had the current format. */
   private final Map<String, Boolean> formats = new ConcurrentHashMap<>();
 
+  /** Fires when a member turns out to need a subscription. */
+  private final Trigger earlierFormats = new Trigger();
+
   /** The latest unanswered request from each node. */
   @GuardedBy("this")
   private final Map<String, IncomingRequest> asked = new LinkedHashMap<>();
@@ -294,7 +302,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Returns a note if messages use TCP because UDP does not work. */
   public List<Problem> transportProblems() {
-    List<String> nodes = tcp.nodesWithoutUdp().stream().filter(this::isAlive).toList();
+    List<String> all = tcp.nodesWithoutUdp();
+    if (!all.isEmpty()) {
+      Reactions.pollIn(Duration.ofSeconds(1)); // A failed member may return.
+    }
+    List<String> nodes = all.stream().filter(this::isAlive).toList();
     if (nodes.isEmpty()) {
       return List.of();
     }
@@ -320,6 +332,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Updates the member list, and requests the records that are missing. */
   void updateMembers(String node, Catalog members) {
+    earlierFormats.track();
     self = node;
     Catalog before = catalog;
     catalog = members;
@@ -340,8 +353,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         acceptOffer(one);
       }
     }
-    if (requests.update(node, members, legacy, nanoTime.getAsLong())
-        || (!hasAnnounced && own.exists())) {
+    if (requests.update(node, members, legacy, nanoTime.getAsLong())) {
+      Reactions.pollIn(REVIEW_INTERVAL);
+      worker.signal();
+    } else if (!hasAnnounced && own.exists()) {
       worker.signal();
     }
   }
@@ -366,7 +381,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   private void heard(String node, boolean isCurrent) {
-    formats.put(node, isCurrent);
+    Boolean wasCurrent = formats.put(node, isCurrent);
+    if (!isCurrent && (wasCurrent == null || wasCurrent)) {
+      earlierFormats.fire();
+    }
     releases.heard(node, isCurrent);
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.memberlist.SerfMessage;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,6 +73,7 @@ final class TcpFallback {
 
   private final RandomGenerator random;
   private final IntSupplier clusterSize;
+  private final Trigger tcpResponses = new Trigger();
 
   @GuardedBy("this")
   private String padding = "";
@@ -167,6 +169,7 @@ final class TcpFallback {
     } else if (!probe.isAnswered) {
       probe.isAnswered = true;
       probe.tcpResponses++;
+      tcpResponses.fire();
     }
     return true;
   }
@@ -212,6 +215,7 @@ final class TcpFallback {
 
   /** Returns the nodes that respond over TCP but not over UDP, sorted by name. */
   synchronized List<String> nodesWithoutUdp() {
+    tcpResponses.track();
     return probes.entrySet().stream()
         .filter(entry -> entry.getValue().tcpResponses >= PROBES_TO_REPORT)
         .map(Map.Entry::getKey)

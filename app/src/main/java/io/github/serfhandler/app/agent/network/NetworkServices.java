@@ -20,6 +20,7 @@ import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,6 +56,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private final ClusterMonitor clusterMonitor;
   private final History history;
   private final WorkerThread worker = WorkerThread.shared();
+  private final Trigger updates = new Trigger();
 
   private volatile Settings settings = Settings.defaults();
   private volatile @Nullable Snapshot latest;
@@ -135,6 +137,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     for (Port port : ports) {
       next = Math.min(next, port.update(now));
     }
+    updates.fire();
     return next;
   }
 
@@ -176,6 +179,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   /** Returns which ports cannot be opened, and why. */
   public List<Problem> problems() {
+    updates.track();
     return ports.stream().flatMap(port -> port.problems().stream()).toList();
   }
 
