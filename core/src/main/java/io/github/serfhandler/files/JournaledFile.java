@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -14,6 +15,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -268,7 +270,7 @@ public final class JournaledFile {
         write(text.get());
       }
     } catch (StoreException e) {
-      // The failure has been logged, and the next call tries again.
+      Reactions.pollIn(Duration.ofSeconds(1)); // The failure has been logged.
     }
   }
 
