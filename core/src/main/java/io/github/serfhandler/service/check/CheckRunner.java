@@ -1,5 +1,6 @@
 package io.github.serfhandler.service.check;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.service.check.Probe.Verdict;
 import io.github.serfhandler.service.definition.Owner;
@@ -233,11 +234,21 @@ public final class CheckRunner implements Closeable {
     }
   }
 
+  /** Advances the running checks until {@link #wakeup} is called or the time has passed. */
+  public void workUntilWoken(long nanos) throws IOException {
+    long begin = System.nanoTime();
+    long left = nanos;
+    while (!work(left) && left > 0) {
+      left = nanos - (System.nanoTime() - begin);
+    }
+  }
+
   /**
-   * Waits at most {@code nanos} for I/O, a deadline or a wakeup, and then advances all running
-   * checks.
+   * Waits at most {@code nanos} for I/O, a deadline or a wakeup, advances all running checks, and
+   * returns whether there was a wakeup.
    */
-  public void work(long nanos) throws IOException {
+  @CanIgnoreReturnValue
+  public boolean work(long nanos) throws IOException {
     Selector current = selector();
     long begin = System.nanoTime();
     extend(begin - resumed); // The thread was busy with other checks since the last call.
@@ -255,7 +266,10 @@ public final class CheckRunner implements Closeable {
     resumed = System.nanoTime();
     // The wait overran if the machine was overloaded or this process was suspended.
     extend(resumed - begin - wait);
-    isWoken = false;
+    boolean wasWoken = isWoken;
+    if (wasWoken) {
+      isWoken = false;
+    }
     for (Runnable event = events.poll(); event != null; event = events.poll()) {
       event.run();
     }
@@ -269,6 +283,7 @@ public final class CheckRunner implements Closeable {
       }
     }
     startWaiting();
+    return wasWoken;
   }
 
   /** Extends the deadlines of all running probes after this thread has stalled. */

@@ -7,9 +7,15 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.SocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -62,20 +68,50 @@ final class PortWatch {
       ports.clear();
     }
     List<Registration> all = services.checked();
-    Map<Registration, InetSocketAddress> round = new HashMap<>();
-    for (int i = 0; i < all.size() && round.size() < PORTS_PER_ROUND; i++) {
+    Map<Registration, InetSocketAddress> undecided = new HashMap<>();
+    int probed = 0;
+    for (int i = 0; i < all.size() && probed < PORTS_PER_ROUND; i++) {
       position = (position + 1) % all.size();
       Registration service = all.get(position);
-      ports
-          .computeIfAbsent(service, one -> portOf(one.service, address))
-          .ifPresent(port -> round.put(service, port));
+      InetSocketAddress port =
+          ports.computeIfAbsent(service, one -> portOf(one.service, address)).orElse(null);
+      if (port != null) {
+        probed++;
+        if (!probeAtOnce(service, port)) {
+          undecided.put(service, port);
+        }
+      }
     }
     due = now + ROUND_NANOS;
-    if (round.isEmpty()) {
-      return WorkerThread.NEVER;
+    if (!undecided.isEmpty()) {
+      probe(undecided);
     }
-    probe(round);
-    return ROUND_NANOS;
+    return probed == 0 ? WorkerThread.NEVER : ROUND_NANOS;
+  }
+
+  /**
+   * Probes a port without a selector, and returns whether that has decided its state. The kernel
+   * normally completes a local handshake within the system call.
+   */
+  private boolean probeAtOnce(Registration service, InetSocketAddress port) {
+    boolean isOpen;
+    try (SocketChannel channel =
+        port.getAddress() instanceof Inet4Address
+            ? SocketChannel.open(StandardProtocolFamily.INET)
+            : SocketChannel.open()) {
+      channel.configureBlocking(false);
+      ConnectProbe.hide(channel);
+      if (!channel.connect(port) && !channel.finishConnect()) {
+        return false;
+      }
+      isOpen = !port.equals(channel.getLocalAddress()); // An unused port can connect to itself.
+    } catch (ConnectException e) {
+      isOpen = false;
+    } catch (IOException | UnsupportedAddressTypeException e) {
+      return false;
+    }
+    services.checkLoop().seePort(service, isOpen);
+    return true;
   }
 
   private void probe(Map<Registration, InetSocketAddress> round) {

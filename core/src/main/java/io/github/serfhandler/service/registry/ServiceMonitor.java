@@ -52,9 +52,9 @@ import org.jspecify.annotations.Nullable;
  * Runs the checks of the {@link LocalServices} when they are due, and announces the services'
  * states in the tags of the Serf agent. Thread-safe.
  *
- * <p>One thread runs the checks with a {@link CheckRunner}. Tasks on the shared threads update the
- * service record, set the tags, run the {@link PortWatch} and write the status files. All start
- * once a snapshot has arrived and there is work to do.
+ * <p>One thread runs the checks with a {@link CheckRunner}, and another one the {@link PortWatch}.
+ * Tasks on the shared threads update the service record, set the tags and write the status files.
+ * All start once a snapshot has arrived and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -119,7 +119,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private final WorkerThread checker = new WorkerThread();
   private final WorkerThread recorder = WorkerThread.shared();
   private final WorkerThread announcer = WorkerThread.shared();
-  private final WorkerThread watcher = WorkerThread.shared();
+  private final WorkerThread watcher = new WorkerThread();
 
   /** Null if ports are not watched. */
   private volatile @Nullable PortWatch ports;
@@ -152,7 +152,6 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private long nextTry;
   private long nextStatus;
   private long nextPlan;
-  private boolean hasYielded;
 
   /**
    * Creates a monitor, which stays idle until the first snapshot.
@@ -232,12 +231,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     recorder.startWithoutDisk("service-record", this::record, LOG);
     announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
     runner.wakeup();
-    announcer.signal();
-    PortWatch watch = ports;
-    if (watch != null) {
-      watcher.startWithoutDisk("check-ports", () -> watch.step(address), LOG);
-      watcher.signal();
-    }
+    announcer.signalWithin(services.isReplicated() ? TAG_UPDATE_DELAY_NANOS : 0);
+    watcher.signal();
   }
 
   private long record() {
@@ -251,6 +246,10 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   private long check() {
     for (CheckTracker check : services.checkLoop().start()) {
+      PortWatch watch = ports;
+      if (watch != null && !watcher.isStarted() && check.spec.probe() != null) {
+        watcher.startWithoutDisk("check-ports", () -> watch.step(address), LOG);
+      }
       running.add(check);
       runner.start(
           check.spec,
@@ -259,7 +258,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
           result -> finish(check, result));
     }
     try {
-      runner.work(services.checkLoop().remaining());
+      runner.workUntilWoken(services.checkLoop().remaining());
     } catch (IOException e) {
       LOG.log(Level.WARNING, "cannot check services; retrying: " + e.getMessage());
       return URGENT_NANOS;
@@ -290,15 +289,12 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       // Write the reason to the status file before a command can start and read it.
       nextStatus = now;
     }
-    if (isRecordUpdated && !hasYielded && nextPlan - now < TAG_UPDATE_DELAY_NANOS) {
-      hasYielded = true;
-      nextPlan = now + TAG_UPDATE_DELAY_NANOS;
-    }
+
     long untilPlan = Math.max(nextPlan - now, plans.remaining());
     if (untilPlan > 0) {
       return untilPlan;
     }
-    hasYielded = false;
+
     plans.begin();
     ServiceTags planned = services.plan(tags).tags();
     nextPlan = size < PassLimiter.MIN_SERVICES ? now : now + size * PLAN_NANOS_PER_SERVICE;
