@@ -2,6 +2,7 @@ package io.github.serfhandler.memberlist;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.KeyResponse;
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfKeyException;
 import io.github.serfhandler.files.FileStore;
@@ -68,9 +69,11 @@ public final class SerfKey {
   @GuardedBy("this")
   private List<byte[]> candidates = List.of();
 
-  /** When the only candidate was confirmed; null if it is not confirmed. */
-  @GuardedBy("this")
-  private @Nullable Long confirmedAt;
+  /** A key, and when a ping showed that it is primary. */
+  private record Confirmation(Payload key, long time) {}
+
+  /** Null if no key is confirmed. */
+  private volatile @Nullable Confirmation confirmation;
 
   /** The key file of an earlier release, if it could not be deleted; otherwise null. */
   private volatile @Nullable Path leftover;
@@ -141,8 +144,9 @@ public final class SerfKey {
   public synchronized Optional<byte[]> primary(
       InetSocketAddress agent, Supplier<List<byte[]>> keyring) throws IOException {
     long now = nanoTime.getAsLong();
-    if (isConfirmed(now, keyring)) {
-      return Optional.of(candidates.get(0));
+    Optional<byte[]> known = confirmed(keyring);
+    if (known.isPresent()) {
+      return known;
     }
     List<byte[]> keys = candidates.isEmpty() ? keyring.get() : candidates;
     if (keys.isEmpty()) {
@@ -151,19 +155,25 @@ public final class SerfKey {
     byte[] response = ping.send(agent, keys.get(0));
     Optional<byte[]> key = keyOf(response, keys).or(() -> keyOf(response, keyring.get()));
     candidates = key.stream().toList();
-    confirmedAt = key.isPresent() ? now : null;
+    confirmation = key.map(one -> new Confirmation(Payload.of(one), now)).orElse(null);
     return key;
   }
 
-  @GuardedBy("this")
-  private boolean isConfirmed(long now, Supplier<List<byte[]>> keyring) {
-    if (confirmedAt == null || now - confirmedAt > CONFIRMED_BY_FILE_NANOS) {
-      return false;
-    } else if (now - confirmedAt <= CONFIRMED_NANOS) {
-      return true;
+  /** Like {@link #primary}, but returns empty if a ping is necessary, and never waits for one. */
+  public Optional<byte[]> confirmed(Supplier<List<byte[]>> keyring) {
+    Confirmation last = confirmation;
+    long now = nanoTime.getAsLong();
+    if (last == null || now - last.time > CONFIRMED_BY_FILE_NANOS) {
+      return Optional.empty();
+    }
+    byte[] key = last.key.bytes();
+    if (now - last.time <= CONFIRMED_NANOS) {
+      return Optional.of(key);
     }
     List<byte[]> inFile = keyring.get();
-    return !inFile.isEmpty() && MessageDigest.isEqual(candidates.get(0), inFile.get(0));
+    return !inFile.isEmpty() && MessageDigest.isEqual(key, inFile.get(0))
+        ? Optional.of(key)
+        : Optional.empty();
   }
 
   private static Optional<byte[]> keyOf(byte[] response, List<byte[]> keys) {
@@ -173,7 +183,7 @@ public final class SerfKey {
   /** Replaces the known keys. None of them is used before {@link #primary} has confirmed it. */
   public synchronized void offer(List<byte[]> keys) {
     candidates = keys;
-    confirmedAt = null;
+    confirmation = null;
   }
 
   /** Lists the keys of the cluster. This is a query to which all members respond. */

@@ -16,7 +16,9 @@ import io.github.serfhandler.util.http.Sender;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConsulApi implements AutoCloseable {
   /** The header with the age of the data, in milliseconds. */
   public static final String LAST_CONTACT = "X-Consul-LastContact";
+
+  /** How long the other listeners of a snapshot, such as load balancers, wait for the responses. */
+  private static final long HEAD_START_MILLIS = 10;
 
   private final boolean joined;
   private final ExecutorService executor;
@@ -80,7 +85,10 @@ public final class ConsulApi implements AutoCloseable {
     reasons.onChange(this::invalidate);
   }
 
-  /** Starts serving a new snapshot. Does not block. */
+  /**
+   * Starts serving a new snapshot. If queries are waiting, this method returns when their responses
+   * have left, but after {@value #HEAD_START_MILLIS} ms at the latest.
+   */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public void updateSnapshot(Snapshot snapshot) {
     keyView.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
@@ -91,6 +99,20 @@ public final class ConsulApi implements AutoCloseable {
     if (snapshot != latest) {
       latest = snapshot;
       invalidate();
+      if (queries.get() > 0) {
+        awaitResponses();
+      }
+    }
+  }
+
+  private void awaitResponses() {
+    CountDownLatch sent = new CountDownLatch(1);
+    // The outer task follows the update, so the inner one follows the responses that it has queued.
+    executor.execute(() -> executor.execute(sent::countDown));
+    try {
+      boolean unused = sent.await(HEAD_START_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -185,9 +185,10 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private RequestHandler change(Change change) {
+    Change published = request -> services.publish(() -> change.apply(request));
     return checked(
         request ->
-            whenServed(apply(request, change, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
+            whenServed(apply(request, published, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
   }
 
   /**
@@ -229,9 +230,9 @@ public final class RegistrationApi implements AutoCloseable {
     }
   }
 
-  /** Publishes a change, and delays the result of saving it until this node serves the change. */
+  /** Delays the result of saving a change until this node serves the change. */
   private CompletionStage<String> whenServed(CompletableFuture<String> saved) {
-    services.publish();
+
     CompletableFuture<?> shown = served.get().toCompletableFuture();
     return shown.isDone()
         ? saved
@@ -374,7 +375,8 @@ public final class RegistrationApi implements AutoCloseable {
       }
       CompletableFuture<String> saved =
           services.saving(
-              () -> services.registrar().register(service, owner(sender)), SAVE_TIMEOUT);
+              () -> services.publish(() -> services.registrar().register(service, owner(sender))),
+              SAVE_TIMEOUT);
       registered.checks().forEach(this::reportIfUnusable);
       if (service.details().isUnresolved()) {
         warnOnce(

@@ -134,6 +134,13 @@ public final class LocalServices {
   /** Null if services are announced only through the tags. */
   private volatile @Nullable Records records;
 
+  /** Whether {@link #publish(Runnable)} holds back the notification of the monitor. */
+  @GuardedBy("this")
+  private boolean isPublishing;
+
+  @GuardedBy("this")
+  private boolean hasHeldChange;
+
   private volatile String self = "";
 
   private volatile Runnable recorder = () -> {};
@@ -428,7 +435,16 @@ public final class LocalServices {
   @GuardedBy("this")
   private void changed(boolean isRequest) {
     announcer.changed();
-    recorder.run();
+    if (isPublishing && isRequest) {
+      hasHeldChange = true;
+    } else {
+      recorder.run();
+      wake(isRequest);
+    }
+  }
+
+  @GuardedBy("this")
+  private void wake(boolean isRequest) {
     checkLoop.wake(isRequest);
     changes.fire();
   }
@@ -540,16 +556,31 @@ public final class LocalServices {
   }
 
   /**
-   * Updates the service record on the calling thread, so that a client finds its change as soon as
-   * it has the response. On a large node, a series of changes is still handled in batches.
+   * Applies a request and updates the service record on the calling thread, so that the record
+   * leaves before the monitor starts its work, and a client finds its change as soon as it has the
+   * response. On a large node, a series of changes is still handled in batches.
    */
-  public synchronized void publish() {
-    LocalRecord own = ownRecord();
-    ServiceTags present = seen;
-    if (own != null && !own.exists() && present != null && own.isEnabled()) {
-      TagPlan unused = plan(present); // The first record needs a plan.
-    } else {
-      long unused = record();
+  public synchronized void publish(Runnable request) {
+    boolean isRecorded = false;
+    isPublishing = true;
+    try {
+      request.run();
+      LocalRecord own = ownRecord();
+      ServiceTags present = seen;
+      if (own != null && !own.exists() && present != null && own.isEnabled()) {
+        TagPlan unused = plan(present); // The first record needs a plan.
+      } else {
+        isRecorded = record() == 0;
+      }
+    } finally {
+      isPublishing = false;
+      if (hasHeldChange) {
+        hasHeldChange = false;
+        if (!isRecorded) {
+          recorder.run();
+        }
+        wake(/* isRequest= */ true);
+      }
     }
   }
 

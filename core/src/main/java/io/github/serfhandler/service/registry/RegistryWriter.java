@@ -85,7 +85,7 @@ final class RegistryWriter {
     if (touched != null) {
       touched.add(part);
     }
-    if (changed.add(part) && writer.isStarted()) {
+    if (changed.add(part) && touched == null && writer.isStarted()) {
       writer.request();
     }
   }
@@ -104,6 +104,9 @@ final class RegistryWriter {
         change.run();
       } finally {
         touched = null;
+        if (!waiter.parts.isEmpty() && writer.isStarted()) {
+          writer.request();
+        }
       }
       if (waiter.parts.isEmpty()) {
         return CompletableFuture.completedFuture(null);

@@ -217,7 +217,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    *     sender
    * @param serfKey may already know the key, for example after a reload
    * @param keyring reads the keys in {@code keyring_file}; returns none if there is no such file.
-   *     It runs in the background
+   *     It runs in the background, as a task of {@link Reactions}, and must track the file
    */
   public DirectMessages(
       SerfClient client,
@@ -468,15 +468,15 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Sends a message at once if the cluster is not encrypted, and otherwise queues it.
+   * Sends a message at once if its key needs no confirmation, and otherwise queues it.
    *
    * @param isChange whether it is a change of this node's record, which does not expire in a queue
    */
   private void transmit(
       List<InetSocketAddress> to, byte[] message, boolean overTcp, boolean isChange) {
-    LocalPort port = local;
-    if (port != null && !port.isEncrypted && awaitingKey.isEmpty()) {
-      write(to, message, overTcp, new byte[0]);
+    Optional<byte[]> ready = awaitingKey.isEmpty() ? confirmedKey() : Optional.empty();
+    if (ready.isPresent()) {
+      write(to, message, overTcp, ready.get());
       return;
     }
     int connection = connections.get();
@@ -502,6 +502,15 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
   }
 
+  /** Like {@link #currentKey}, but returns none instead of waiting. */
+  private Optional<byte[]> confirmedKey() {
+    LocalPort port = local;
+    if (port == null) {
+      return Optional.empty();
+    }
+    return port.isEncrypted ? serfKey.confirmed(keyring::cached) : Optional.of(new byte[0]);
+  }
+
   /**
    * Returns the key to send with, which has no bytes if the cluster is not encrypted. If the key
    * cannot be confirmed, returns none, and suspends sending until the worker has found the key. May
@@ -509,13 +518,10 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    */
   private Optional<byte[]> currentKey() {
     LocalPort port = local;
-    Optional<byte[]> key = Optional.empty();
+    Optional<byte[]> key = confirmedKey();
     try {
-      if (port != null) {
-        key =
-            port.isEncrypted
-                ? serfKey.primary(port.address, keyring::readIfReady)
-                : Optional.of(new byte[0]);
+      if (key.isEmpty() && port != null) {
+        key = serfKey.primary(port.address, keyring::readIfReady);
       }
     } catch (IOException e) {
       log.log(Level.DEBUG, "cannot confirm Serf's primary key: " + e.getMessage());

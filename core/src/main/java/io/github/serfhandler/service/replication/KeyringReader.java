@@ -1,6 +1,8 @@
 package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.time.Duration;
@@ -12,8 +14,8 @@ import java.util.function.Supplier;
  * Reads Serf's keyring file in the background, so that a stalled disk blocks no sender.
  * Thread-safe.
  *
- * <p>A caller gets only keys that were read after it asked, because an earlier result would hide a
- * key rotation. If the disk does not deliver them in time, the caller gets none.
+ * <p>The file is read when it changes, and on request. From then until the disk has delivered the
+ * keys, callers get none, because the earlier ones would hide a key rotation.
  */
 final class KeyringReader implements AutoCloseable {
   /** Enough for a file in the page cache on a busy machine. A stall causes this wait only once. */
@@ -22,6 +24,8 @@ final class KeyringReader implements AutoCloseable {
   private final Supplier<List<byte[]>> file;
   private final WorkerThread worker = WorkerThread.shared();
   private final Logger log;
+  private final Reactions reads = new Reactions(System::nanoTime, this::invalidate);
+  private final Trigger requests = new Trigger();
 
   /** The number of the latest request. */
   @GuardedBy("this")
@@ -37,6 +41,17 @@ final class KeyringReader implements AutoCloseable {
   KeyringReader(Supplier<List<byte[]>> file, Logger log) {
     this.file = file;
     this.log = log;
+    reads.add("keyring", Duration.ZERO, this::readFile);
+  }
+
+  /** Returns the keys of the last read; none if the file has changed since. Does not block. */
+  synchronized List<byte[]> cached() {
+    return served < requested ? List.of() : keys;
+  }
+
+  private synchronized void invalidate() {
+    requested++;
+    worker.signal();
   }
 
   /** Returns the keys if they are available at once. Does not wait while a read is pending. */
@@ -47,7 +62,7 @@ final class KeyringReader implements AutoCloseable {
   /** Returns the keys, the primary key first; none after the timeout or an interrupt. */
   synchronized List<byte[]> read(Duration timeout) {
     long request = ++requested;
-    worker.startInterruptible("direct-messages-keyring", this::readFile, log);
+    worker.startInterruptible("direct-messages-keyring", this::step, log);
     worker.signal();
     long end = System.nanoTime() + timeout.toNanos();
     try {
@@ -60,12 +75,19 @@ final class KeyringReader implements AutoCloseable {
     return served < request ? List.of() : keys;
   }
 
-  private long readFile() {
+  private long step() {
+    synchronized (this) {
+      if (served < requested) {
+        requests.fire();
+      }
+    }
+    return reads.run();
+  }
+
+  private void readFile() {
+    requests.track();
     long request;
     synchronized (this) {
-      if (served == requested) {
-        return WorkerThread.NEVER;
-      }
       request = requested;
     }
     List<byte[]> read = file.get();
@@ -74,7 +96,6 @@ final class KeyringReader implements AutoCloseable {
       served = request;
       notifyAll();
     }
-    return WorkerThread.NEVER;
   }
 
   @Override

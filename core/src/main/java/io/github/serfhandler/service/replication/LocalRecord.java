@@ -329,6 +329,11 @@ public final class LocalRecord {
     return service == null || service.state() == RecordedService.State.STARTING;
   }
 
+  @SuppressWarnings("ReferenceEquality") // Each version is a new object.
+  synchronized boolean hasUnsentChange() {
+    return sent != present;
+  }
+
   /** Returns the change that has not been sent to the readers yet, and marks it as sent. */
   synchronized Optional<JsonObject> takeUnsentChange() {
     State from = sent;

@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replicates the service records of all nodes through direct messages. Thread-safe; sends on its
- * own thread.
+ * own thread, except that in a small cluster, the thread that makes an isolated change sends it.
  *
  * <p>Each change of the {@link LocalRecord} is sent directly to its readers: the members with a
  * record tag, and those that have requested the record. A node that sees an unknown hash in another
@@ -85,11 +86,16 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Minimum interval between writes of the record files while changes continue. */
   private static final long SAVE_NANOS = Duration.ofMillis(500).toNanos();
 
-  /**
-   * Delay before an isolated change is written to the files that commands read, so that its
-   * messages go out first.
-   */
-  private static final long FIRST_SAVE_NANOS = Duration.ofMillis(50).toNanos();
+  /** Delay before the work that follows a change, so that messages and responses go out first. */
+  private static final long FOLLOW_UP_NANOS = Duration.ofMillis(25).toNanos();
+
+  /** The interval between writes of this node's record, after the first few of a burst. */
+  private static final long OWN_SAVE_NANOS = Duration.ofMillis(250).toNanos();
+
+  private static final int OWN_SAVE_BURST = 3;
+
+  /** Packets to more members would hold the lock of the registry for too long. */
+  private static final int MAX_INLINE_MEMBERS = 64;
 
   /** How often requests in progress are reviewed, because a response may call for another one. */
   private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(3);
@@ -218,7 +224,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Confined to the thread that receives messages. */
   private final RateLimiter reading;
 
-  // The following fields are confined to the worker thread.
+  /** Guards the following fields. */
+  private final ReentrantLock working = new ReentrantLock();
+
+  private boolean isChangeUnsaved;
+  private final RateLimiter ownSaves;
   private byte[] repeated = new byte[0];
   private long repeatAt;
 
@@ -255,6 +265,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.random = random;
     long now = nanoTime.getAsLong();
     this.savedAt = now;
+    this.ownSaves = RateLimiter.every(OWN_SAVE_NANOS, OWN_SAVE_BURST, /* maxDebt= */ 0, now);
     this.releases = releases;
 
     this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
@@ -267,18 +278,37 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     List.of(this, own, records).forEach(DiskAccess::forbidUnder);
     records.onChange(listener);
     own.onFlush(writer);
-    own.addListener(
-        services -> {
-          own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self));
-          if (!hasAnnounced) {
-            worker.signal();
-          }
-        });
+    own.addListener(services -> ownUpdated());
+  }
+
+  /** Sends a change before storing its copy, which starts a snapshot and the writes. */
+  private void ownUpdated() {
+    if (hasAnnounced && catalog.nodes().size() <= MAX_INLINE_MEMBERS && working.tryLock()) {
+      try {
+        long now = nanoTime.getAsLong();
+        // The worker combines the further changes of a burst.
+        if (repeated.length == 0 && sender.isAvailable() && sending.waitAt(now) == 0) {
+          sendChange(now);
+        }
+        storeOwn(); // No response may have an older record than the change.
+      } finally {
+        working.unlock();
+      }
+    } else {
+      storeOwn();
+    }
+    if (!hasAnnounced || own.hasUnsentChange()) {
+      worker.signal();
+    }
+  }
+
+  private void storeOwn() {
+    own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self));
   }
 
   private void changed() {
     isUnsaved = true;
-    worker.signal();
+    worker.signalWithin(FOLLOW_UP_NANOS);
   }
 
   /** Wakes the sending thread, because messages can be delivered again. */
@@ -559,11 +589,16 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Does what is due, and returns the nanoseconds until the next call. */
   long work() {
-    long now = nanoTime.getAsLong();
+    working.lock();
+    try {
+      long now = nanoTime.getAsLong();
 
-    long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
+      long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
 
-    return Math.min(next, save(now));
+      return Math.min(next, Math.min(saveChange(now), save(now)));
+    } finally {
+      working.unlock();
+    }
   }
 
   private long sendAll(long now) {
@@ -661,8 +696,17 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       message = RecordMessage.write(hash(change.get().required("hash").asText()));
     }
     publishToReaders(message, now);
-    // Save now, so that a restart does not briefly announce stale states.
-    writer.request();
+    isChangeUnsaved = true;
+  }
+
+  /** Saves a sent change early, so that a restart does not briefly announce stale states. */
+  private long saveChange(long now) {
+    if (isChangeUnsaved && ownSaves.waitAt(now) == 0) {
+      isChangeUnsaved = false;
+      ownSaves.add(1, now);
+      writer.request();
+    }
+    return isChangeUnsaved ? ownSaves.waitAt(now) : WorkerThread.NEVER;
   }
 
   /** Sends a message to all readers of this node's record, and schedules one repetition. */
@@ -800,7 +844,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       return WorkerThread.NEVER;
     }
 
-    long pause = Math.max(FIRST_SAVE_NANOS, savedAt + SAVE_NANOS - now);
+    long pause = Math.max(FOLLOW_UP_NANOS, savedAt + SAVE_NANOS - now);
     Long due = saveAt == null ? (Long) (now + pause) : saveAt;
     saveAt = due;
     if (due - now > 0) {

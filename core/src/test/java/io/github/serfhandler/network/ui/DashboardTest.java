@@ -5,6 +5,7 @@ import static io.github.serfhandler.client.MemberStatus.ALIVE;
 import static io.github.serfhandler.client.MemberStatus.FAILED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata;
@@ -38,6 +39,8 @@ import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.watch.SourceStatus;
@@ -63,6 +66,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -637,5 +642,19 @@ class DashboardTest {
     assertThat(json("/ui/data/map").compact()).startsWith("[[\"a\",").contains("[\"b\",");
     agent.stop();
     assertThat(get("/ui/data/config/nodes?product=shop&name=x", TOKEN).statusCode()).isEqualTo(503);
+  }
+
+  @Test
+  void aWaitingPageGetsALocalChangeThatCausesNoEvent() throws Exception {
+    JsonValue before = state(0);
+    int initial = collected.get();
+    FutureTask<JsonValue> page = new FutureTask<>(() -> after(before, "checks"));
+    new Thread(page).start();
+    await().until(() -> server.waiting() == 1 && collected.get() > initial);
+
+    JsonObject check = JsonObject.builder().put("TTL", "1m").build();
+    services.registrar().addCheck("", new RegistrationBody(check).check("disk", ""), Owner.TRUSTED);
+
+    assertThat(page.get(1, TimeUnit.MINUTES).required("checks").asArray().elements()).hasSize(1);
   }
 }

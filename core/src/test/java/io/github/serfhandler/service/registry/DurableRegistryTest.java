@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.files.FailingDirectories;
 import io.github.serfhandler.files.FileStore;
@@ -13,6 +14,7 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.LongPolls;
 import io.github.serfhandler.util.http.RequestHandler;
@@ -396,5 +398,63 @@ class DurableRegistryTest {
     save(() -> services.drainer().drain("shop/web", "all", Owner.TRUSTED));
     assertThatThrownBy(maintenance(false)::run).isInstanceOf(NotAllowedException.class);
     assertThat(describe(services)).isEqualTo("90 all, 80 all");
+  }
+
+  /** The clock of the result stands still, so the safety net never runs. */
+  private Reactions refreshing() {
+    Reactions tasks = new Reactions(() -> 0, () -> {});
+    tasks.add("refresh", Duration.ZERO, services::refresh);
+    assertThat(tasks.run()).as("the delay while idle").isEqualTo(Reactions.COMPARISON.toNanos());
+    return tasks;
+  }
+
+  @Test
+  void aDrainByAnotherProcessSchedulesARefresh() {
+    Reactions tasks = refreshing();
+    LocalServices command = new LocalServices(Clock.systemUTC());
+    command.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
+
+    command.drainer().drain(LocalServices.ALL);
+    command.save();
+
+    await().until(() -> tasks.run() >= 0 && services.drainer().isNodeDrained());
+  }
+
+  @Test
+  void aFailedWriteSchedulesARefresh() {
+    Reactions tasks = refreshing();
+    beforeWrite = this::failWrite;
+    assertThat(Registries.unsaved(services, register(80))).isNotEmpty();
+
+    beforeWrite = () -> {};
+    long unused = tasks.run();
+
+    assertThat(crash().service("app")).isPresent();
+  }
+
+  @Test
+  void aPublishedRegistrationWakesTheMonitorAfterTheRecordAndIsSaved() {
+    List<String> steps = new ArrayList<>();
+    try (ServiceRecordFixture record = new ServiceRecordFixture(services, copies)) {
+      record.exchange.local().addListener(all -> steps.add("record"));
+      services.onChange(() -> steps.add("monitor"), () -> {});
+      services.saveInBackground();
+
+      save(() -> services.publish(register(80)));
+    }
+
+    assertThat(steps).containsExactly("record", "monitor");
+    assertThat(crash().service("app")).isPresent();
+  }
+
+  @Test
+  void aClientEndsItsMaintenanceBesideAConfiguredServiceOfTheSameName() {
+    services.configure(
+        List.of(LocalService.configured("shop", "web", 81, null, List.of(), Map.of(), List.of())));
+    save(register(80));
+    save(maintenance(true));
+    save(maintenance(false));
+
+    assertThat(services.services()).hasSize(2).noneMatch(ServiceState::drained);
   }
 }

@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.util.Reactions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,5 +71,29 @@ class UnstableCheckTest {
     CheckedNode node = unstable();
     node.services.drainer().drain("shop/web");
     assertThat(node.services.unstableChecks()).isEmpty();
+  }
+
+  @Test
+  void onlyAnUnstableCheckSchedulesTheProblems() {
+    CheckedNode node = new CheckedNode();
+    LocalServices services = node.services;
+    CheckTracker check = services.checked().get(0).checks.all().iterator().next();
+    List<List<Problem>> runs = new ArrayList<>();
+    Reactions tasks = new Reactions(() -> 0, () -> {});
+    tasks.add(
+        "problems",
+        Duration.ZERO,
+        () -> {
+          services.changes.track();
+          runs.add(services.unstableChecks());
+        });
+
+    for (int result : "PPPFFPFFPFFP".chars().toArray()) {
+      HealthStatus status = result == 'P' ? HealthStatus.PASSING : HealthStatus.CRITICAL;
+      services.checkLoop().finish(check, CheckResult.of(status, ""));
+      long unused = tasks.run();
+    }
+
+    assertThat(runs).extracting(List::size).containsExactly(0, 1);
   }
 }

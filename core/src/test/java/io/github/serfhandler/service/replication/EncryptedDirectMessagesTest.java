@@ -14,6 +14,7 @@ import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
+import io.github.serfhandler.util.Trigger;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
@@ -35,6 +36,7 @@ class EncryptedDirectMessagesTest {
   private final SerfKey key = new SerfKey();
   private final Set<String> readers = ConcurrentHashMap.newKeySet();
   private volatile CompletableFuture<List<byte[]>> file = fileWith(OLD);
+  private final Trigger fileEvents = new Trigger();
   private FakeSerfPort port;
   private SerfClient client;
   private DirectMessages messages;
@@ -45,6 +47,7 @@ class EncryptedDirectMessagesTest {
   }
 
   private List<byte[]> readFile() {
+    fileEvents.track();
     readers.add(Thread.currentThread().getName());
     return file.join();
   }
@@ -90,6 +93,7 @@ class EncryptedDirectMessagesTest {
   @Test
   void areSentWithTheKeyInMemoryWhileTheDiskIsStalled() throws Exception {
     file = new CompletableFuture<>();
+    fileEvents.fire();
     await("a read that hangs")
         .until(
             () -> {

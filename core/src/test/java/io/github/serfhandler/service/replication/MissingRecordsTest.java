@@ -16,7 +16,9 @@ import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.replication.MissingRecords.Cause;
 import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -151,5 +153,24 @@ class MissingRecordsTest {
     assertThat(records.isMissing(node(dropped))).isTrue();
     records.put(dropped);
     assertThat(records.refusal("dropped")).isEmpty();
+  }
+
+  @Test
+  void runsOnlyWhileARecordIsMissing() {
+    List<List<Problem>> runs = new ArrayList<>();
+    Reactions tasks = new Reactions(() -> now, () -> {});
+    tasks.add("missing", Duration.ZERO, () -> runs.add(missing.problems()));
+    assertThat(tasks.run()).isEqualTo(Reactions.COMPARISON.toNanos());
+    see(member("plain", "10.0.0.3", ALIVE, "svc=shop/web:80"));
+    long unused = tasks.run();
+    assertThat(runs).hasSize(1);
+
+    see(owner(record("web1", 1)));
+    now += tasks.run();
+    records.reject("web1");
+    unused = tasks.run();
+
+    assertThat(now).isLessThan(Reactions.COMPARISON.toNanos());
+    assertThat(runs.get(2)).hasSize(1);
   }
 }

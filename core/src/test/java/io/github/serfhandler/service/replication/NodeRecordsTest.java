@@ -22,6 +22,7 @@ import io.github.serfhandler.service.replication.RecordedService.State;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testing.HeardReleases;
+import io.github.serfhandler.util.Reactions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -583,5 +584,22 @@ class NodeRecordsTest {
   private static RecordFiles files(Path folder, String boot) {
     return new RecordFiles(
         new FileStore(Clock.systemUTC(), warning -> {}), folder, boot, System.getLogger("test"));
+  }
+
+  @Test
+  void theEndOfAGracePeriodSchedulesASnapshot() {
+    assertThat(shown("svc", "shop/mail:25,shop/web:80")).hasSize(2);
+    List<Integer> sizes = new ArrayList<>();
+    Reactions tasks = new Reactions(() -> now, () -> {});
+    tasks.add(
+        "snapshot",
+        Duration.ZERO,
+        () -> sizes.add(shown("svc", "shop/web:80", Node.RECORD, record.hash()).size()));
+
+    now += tasks.run();
+    long unused = tasks.run();
+
+    assertThat(now).isLessThan(Reactions.COMPARISON.toNanos());
+    assertThat(sizes).containsExactly(2, 1);
   }
 }

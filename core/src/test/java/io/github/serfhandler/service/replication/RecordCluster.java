@@ -173,6 +173,7 @@ final class RecordCluster {
   /** An in-memory replacement for a node's service record files. */
   private static final class Disk extends RecordFiles {
     private String own = "{}";
+    private int writes;
     private Runnable onWait = () -> {};
     private final Map<String, NodeRecord> copies = new HashMap<>();
 
@@ -204,6 +205,7 @@ final class RecordCluster {
 
     @Override
     void keep(LocalRecord record, boolean isUrgent) {
+      writes++;
       own = record.text();
       if (!isUrgent) {
         onWait.run();
@@ -360,6 +362,10 @@ final class RecordCluster {
     /** Sets an action that runs whenever the node waits for its disk. */
     void onDisk(Runnable action) {
       disk.onWait = action;
+    }
+
+    int recordWrites() {
+      return disk.writes;
     }
 
     void loseFiles() {

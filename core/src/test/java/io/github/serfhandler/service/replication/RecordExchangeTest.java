@@ -367,4 +367,28 @@ class RecordExchangeTest {
     cluster.pass(Duration.ofMinutes(1));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
   }
+
+  @Test
+  void sendsAnIsolatedChangeBeforeAnyOtherWorkAndLeavesTheNextToTheWorker() {
+    long before = cluster.messages;
+    List<Long> sent = new ArrayList<>();
+    first.records.onChange(() -> sent.add(cluster.messages - before));
+
+    first.register("shop/a:80", RecordCluster.service(State.WORKS, true, "", List.of()));
+    first.register("shop/b:80", RecordCluster.service(State.WORKS, true, "", List.of()));
+
+    assertThat(sent).containsExactly(2L, 2L);
+    cluster.pass(Duration.ofSeconds(1));
+    assertThat(shown(second, first)).contains("shop/a:80", "shop/b:80");
+  }
+
+  @Test
+  void writesTheFirstChangeAtOnceAndABurstRarely() {
+    int before = first.recordWrites();
+    for (int port = 1; port <= 100; port++) {
+      first.register("shop/a:" + port, RecordCluster.service(State.WORKS, true, "", List.of()));
+      cluster.pass(Duration.ofMillis(10));
+      assertThat(first.recordWrites() - before).isBetween(1, 10);
+    }
+  }
 }

@@ -144,7 +144,10 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   @Override
   public void read(Snapshot snapshot) {
     latest = snapshot;
-    ports.forEach(port -> port.service.read(snapshot));
+    // DNS goes first, so that it is current when a blocking query returns.
+    for (int i = ports.size() - 1; i >= 0; i--) {
+      ports.get(i).service.read(snapshot);
+    }
   }
 
   @Override
