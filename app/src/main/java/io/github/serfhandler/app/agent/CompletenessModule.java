@@ -27,7 +27,7 @@ record CompletenessModule(Context context, Supplier<Cause> cause) implements Age
     settings.value(SettingsTable.FILES_RENDER).forEach(file -> names.addAll(file.services()));
     RequiredServices required = new RequiredServices(names);
     registry.listen(Stage.COMPLETENESS, missing, required);
-    registry.report(Duration.ZERO, missing::problems);
+    registry.report("missing records", Duration.ZERO, missing::problems);
     registry.report(context.timing().restartGrace(), required::problems);
   }
 }

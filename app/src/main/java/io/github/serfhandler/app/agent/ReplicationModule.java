@@ -78,7 +78,9 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
   }
 
   private boolean hasLegacyNodes() {
-    return context.state().cluster().known().hasAlive(Release.WITHOUT_RECORDS);
+    // The first condition keeps other changes of the known nodes from causing a snapshot.
+    return !context.state().cluster().withoutRecords().isEmpty()
+        && context.state().cluster().known().hasAlive(Release.WITHOUT_RECORDS);
   }
 
   private List<Problem> messageProblems() {
