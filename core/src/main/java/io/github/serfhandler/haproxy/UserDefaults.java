@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.File;
 import java.io.IOException;
@@ -53,7 +54,9 @@ record UserDefaults(Optional<Path> head, List<String> check) {
 
   /** Returns a value that changes when the user edits one of the files. */
   List<FileFingerprint> fingerprints() {
-    return files().stream().map(FileFingerprint::of).toList();
+    List<Path> files = files();
+    files.forEach(FileEvents::track);
+    return files.stream().map(FileFingerprint::of).toList();
   }
 
   private List<Path> files() {
@@ -63,6 +66,9 @@ record UserDefaults(Optional<Path> head, List<String> check) {
       if (words.get(i - 1).equals("-f")) {
         File file = new File(words.get(i));
         DiskAccess.check(file.toPath());
+        if (file.isDirectory()) {
+          FileEvents.trackEntries(file.toPath());
+        }
         File[] entries = file.listFiles((directory, name) -> name.matches("[^.].*\\.cfg"));
         Stream<File> loaded = entries == null ? Stream.of(file) : Stream.of(entries).sorted();
         loaded.map(File::toPath).forEach(files::add);
