@@ -9,6 +9,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.ui.Overview.Section;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,9 +45,10 @@ final class ConfigKeys {
   }
 
   private Set<String> products = Set.of();
+  private final Map<String, Section> sections = new HashMap<>();
 
   /** A cache of the API names of the listed plain pairs. The name of a key never changes. */
-  private Map<Key, String> pairNames = Map.of();
+  private final Map<Key, String> pairNames = new HashMap<>();
 
   /** Returns all keys after a refresh of the index; empty if nothing has changed. */
   Optional<Map<String, Section>> scan(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
@@ -55,7 +57,17 @@ final class ConfigKeys {
     if (refreshed.changes().isEmpty() && products.equals(known)) {
       return Optional.empty();
     }
-    return Optional.of(sections(index));
+    boolean[] isChanged = new boolean[SECTIONS];
+    Arrays.fill(isChanged, !products.equals(known));
+    for (ConfigIndex.Change change : refreshed.changes()) {
+      isChanged[section(change.key().name())] = true;
+      pairNames.remove(change.key());
+    }
+    return Optional.of(sections(index, isChanged));
+  }
+
+  private static int section(String key) {
+    return Math.floorMod(key.hashCode(), SECTIONS);
   }
 
   /**
@@ -76,8 +88,7 @@ final class ConfigKeys {
     }
   }
 
-  private Map<String, Section> sections(ConfigIndex index) {
-    Map<Key, String> names = new HashMap<>();
+  private Map<String, Section> sections(ConfigIndex index, boolean[] isChanged) {
     List<List<Row>> rows = new ArrayList<>();
     for (int i = 0; i < SECTIONS; i++) {
       rows.add(new ArrayList<>());
@@ -87,25 +98,25 @@ final class ConfigKeys {
           .keys(product)
           .forEach(
               (name, state) -> {
-                Entry newest = state.newest().orElse(null);
+                Entry newest = !isChanged[section(name)] ? null : state.newest().orElse(null);
                 if (newest != null && !newest.version().deleted() && isShown(name)) {
                   Key key = new Key(product, name);
                   String pairName = pairName(index, key);
                   if (!pairName.isEmpty()) {
-                    names.put(key, pairName);
+                    pairNames.put(key, pairName);
                   }
-                  rows.get(Math.floorMod(name.hashCode(), SECTIONS))
+                  rows.get(section(name))
                       .add(
                           new Row(
                               product, name, newest.version().number(), newest.time(), pairName));
                 }
               });
     }
-    pairNames = names;
-    Map<String, Section> sections = new HashMap<>();
     for (int i = 0; i < SECTIONS; i++) {
-      sections.put("keys" + i, Section.of(rows.get(i), Row::json));
+      if (isChanged[i]) {
+        sections.put("keys" + i, Section.of(rows.get(i), Row::json));
+      }
     }
-    return sections;
+    return Map.copyOf(sections);
   }
 }
