@@ -7,10 +7,12 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -143,9 +145,17 @@ public final class PublishedConfig {
     return Set.copyOf(used);
   }
 
-  /** Returns whether all files that were read are unchanged. */
+  /** Returns whether all files that were read are unchanged, and tracks them. */
   public boolean isCurrent() {
+    Set<Path> folders = new HashSet<>();
+    for (String product : listed.keySet()) {
+      directories.forEach(files -> folders.add(files.confDir().resolve(product)));
+    }
+    folders.forEach(FileEvents::trackEntries);
     for (Map.Entry<Path, FileFingerprint> file : read.entrySet()) {
+      if (!folders.contains(file.getKey().getParent())) {
+        FileEvents.track(file.getKey());
+      }
       if (!file.getValue().equals(FileFingerprint.of(file.getKey()))) {
         return false;
       }

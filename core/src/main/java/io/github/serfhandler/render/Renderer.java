@@ -85,8 +85,8 @@ public interface Renderer {
   }
 
   /**
-   * Returns whether additional input, such as a template, has changed since it was read.
-   * Thread-safe.
+   * Returns whether additional input, such as a template, has changed since it was read. If it has
+   * not, the input is tracked with {@link io.github.serfhandler.util.FileEvents}. Thread-safe.
    */
   default boolean isStale() {
     return false;

@@ -1,5 +1,6 @@
 package io.github.serfhandler.template;
 
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.advice.ForeignFile;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ final class TemplateFiles {
 
   /** Returns whether all files are unchanged since they were read. */
   boolean areCurrent() {
+    files.keySet().forEach(FileEvents::track);
     return files.entrySet().stream()
         .allMatch(file -> file.getValue().equals(FileFingerprint.of(file.getKey())));
   }

@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.PublishedConfig;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,8 +25,8 @@ public final class TemplateRenderer implements Renderer {
   private final PublishedConfig config;
   private final Duration timeout;
   private volatile @Nullable TemplateFiles last;
-  private volatile Set<String> requested = Set.of();
-  private volatile List<String> warnings = List.of();
+  private final Tracked<Set<String>> requested = new Tracked<>(Set.of());
+  private final Tracked<List<String>> warnings = new Tracked<>(List.of());
   private volatile boolean secret = true;
 
   /** Creates a renderer for a template that has no access to published configuration. */
@@ -70,7 +71,7 @@ public final class TemplateRenderer implements Renderer {
    */
   private void keepWarnings() {
     TemplateFiles files = last;
-    warnings = files == null ? List.of() : files.warnings();
+    warnings.set(files == null ? List.of() : files.warnings());
   }
 
   private ParsedTemplate parse(Snapshot snapshot, RenderTime time) {
@@ -94,7 +95,7 @@ public final class TemplateRenderer implements Renderer {
     ParsedTemplate parsed;
     try (RenderTime time = new RenderTime(timeout)) {
       parsed = parse(snapshot, time);
-      requested = Set.copyOf(parsed.render(out));
+      requested.set(Set.copyOf(parsed.render(out)));
     } finally {
       keepWarnings();
     }
@@ -112,7 +113,7 @@ public final class TemplateRenderer implements Renderer {
 
   @Override
   public List<String> inputWarnings() {
-    return warnings;
+    return warnings.get();
   }
 
   @Override
@@ -122,7 +123,7 @@ public final class TemplateRenderer implements Renderer {
 
   @Override
   public Set<String> requested() {
-    return requested;
+    return requested.get();
   }
 
   /**

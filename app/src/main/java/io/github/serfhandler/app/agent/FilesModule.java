@@ -49,11 +49,12 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
           commands.close();
         });
     registry.listen(Stage.FILES, this);
-    registry.report(context.timing().retryGrace(), files::problems);
-    registry.reportFromDisk(context.timing().retryGrace(), programs::problems);
+    registry.report("managed files", context.timing().retryGrace(), files::problems);
+    registry.reportFromDisk(
+        "supervised programs", context.timing().retryGrace(), programs::problems);
     registry.statusFiles.put(ManagedFiles.STATUS_FILE, files::statusText);
-    registry.housekeeping.add(files::writeStatus);
-    registry.housekeeping.add(programs::writeStatus);
+    registry.onDisk.add("status of files", Registry.SPACING, files::writeStatus);
+    registry.onDisk.add("node information", Registry.SPACING, programs::writeStatus);
     registry.metrics.add(sink -> context.state().metrics().collectFiles(files, sink));
   }
 

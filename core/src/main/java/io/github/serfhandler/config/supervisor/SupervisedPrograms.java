@@ -15,7 +15,9 @@ import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Trigger;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -49,6 +51,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   private final FileStore store;
   private final StateFile nodeInfoFile;
   private final Set<String> rollingKeys = new HashSet<>();
+  private final Trigger changes = new Trigger();
   private Map<Path, Report> reports = Map.of();
   private long readAt = System.nanoTime() - CACHE_NANOS;
   private @Nullable Snapshot snapshot;
@@ -68,15 +71,22 @@ public final class SupervisedPrograms implements KeyWatchers {
   public synchronized void offer(Snapshot next) {
     isWritten &= next == snapshot;
     snapshot = next;
+    if (!isWritten) {
+      changes.fire();
+    }
   }
 
   /** Writes the {@link NodeInfo} if it has changed or the first supervised program has appeared. */
   public synchronized void writeStatus() {
+    FileEvents.track(folder);
     if (!folder.toFile().exists()) {
       isWritten = false;
-    } else if (!isWritten && snapshot != null) {
+      return;
+    }
+    changes.track();
+    if (!isWritten && snapshot != null) {
       nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys, isPaused).text());
-      isWritten = true;
+      isWritten = nodeInfoFile.isWritten();
     }
   }
 
@@ -84,6 +94,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   public synchronized void setRolling(String key, boolean takes) {
     isWritten &= !(takes ? rollingKeys.add(key) : rollingKeys.remove(key));
     writeStatus();
+    changes.fire(); // The task retries a failed write.
   }
 
   @Override
@@ -91,6 +102,7 @@ public final class SupervisedPrograms implements KeyWatchers {
     isPaused = pauses;
     isWritten = false;
     writeStatus();
+    changes.fire();
   }
 
   @Override
@@ -118,6 +130,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   }
 
   private long number(Key key) {
+    FileEvents.track(key.file(confDir));
     try {
       return Report.number(VisibleFile.read(store, key.file(confDir), key));
     } catch (StoreException e) {
@@ -129,7 +142,10 @@ public final class SupervisedPrograms implements KeyWatchers {
    * Returns problems for the programs that cannot use their configuration or have exited after a
    * change.
    */
-  public List<Problem> problems() {
+  public synchronized List<Problem> problems() {
+    FileEvents.trackEntries(folder);
+    readAt = System.nanoTime() - CACHE_NANOS; // The cache may be older than the event.
+
     Stream<Problem> memory =
         reports().stream()
             .filter(Report::isOom)

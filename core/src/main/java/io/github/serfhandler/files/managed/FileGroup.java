@@ -8,7 +8,10 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.Originals;
 import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.RetrySchedule;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.Utf8Buffer;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -130,7 +133,15 @@ final class FileGroup {
   private volatile boolean isSlow;
 
   /** Whether file I/O was hanging at the last {@link #reportHanging}. */
-  private volatile boolean isHanging;
+  private final Tracked<Boolean> isHanging = new Tracked<>(false);
+
+  private final Tracked<GroupStatus> status;
+
+  /** Fires after each update, which may have read other inputs than the one before. */
+  private final Trigger renderings = new Trigger();
+
+  /** The last result of {@link #findEdits}, and confined to its thread. */
+  private boolean neededRepair;
 
   /**
    * The state at the end of a step.
@@ -138,7 +149,7 @@ final class FileGroup {
    * @param requests the number of requests handled
    * @param services the progress of the files and their programs in applying the step's snapshot
    */
-  private record Step(long requests, Progress services, GroupStatus status) {}
+  private record Step(long requests, Progress services) {}
 
   /**
    * Creates a group.
@@ -169,7 +180,8 @@ final class FileGroup {
             .toList();
     this.programs = files.stream().map(GroupFile::program).filter(Objects::nonNull).toList();
     this.isSimple = !specs.isEmpty() && specs.stream().allMatch(FileSpec::isSimple);
-    this.last = new Step(0, Progress.DONE, currentStatus());
+    this.last = new Step(0, Progress.DONE);
+    this.status = new Tracked<>(currentStatus());
   }
 
   private static Duration longest(List<FileSpec> specs, Function<DebounceDelay, Duration> time) {
@@ -204,7 +216,8 @@ final class FileGroup {
         command.clearIfIdle();
       }
     } finally {
-      last = new Step(received, currentServices(), currentStatus());
+      status.set(currentStatus());
+      last = new Step(received, currentServices());
       context.groups.stepped();
     }
     long now = context.now();
@@ -266,6 +279,7 @@ final class FileGroup {
       updates.succeeded();
     }
     context.groups.updated();
+    renderings.fire();
     return true;
   }
 
@@ -291,7 +305,7 @@ final class FileGroup {
   private void updateMeanwhile() throws InterruptedException {
     receive();
     if (updateFiles()) {
-      last = new Step(last.requests, last.services, currentStatus());
+      status.set(currentStatus());
     }
     // Throws if the worker was closed, which kills the command.
     boolean unused = worker.interruptibly(() -> true);
@@ -394,6 +408,22 @@ final class FileGroup {
     worker.signal();
   }
 
+  /** Requests a step if a file or one of its inputs has changed on disk, and tracks them all. */
+  void findEdits() {
+    renderings.track();
+    boolean needsRepair = false;
+    for (GroupFile file : files) {
+      needsRepair |= file.needsRepair();
+    }
+    if (needsRepair) {
+      requestRecheck();
+      if (!neededRepair) {
+        Reactions.resultChanged();
+      }
+    }
+    neededRepair = needsRepair;
+  }
+
   /** Wakes this group if its command is waiting for a file of any group. */
   void fileUpdated() {
     if (command != null && command.waitsForFile()) {
@@ -476,18 +506,18 @@ final class FileGroup {
    */
   void reportHanging() {
     boolean hangs = files.stream().anyMatch(GroupFile::isHanging);
-    if (hangs && !isHanging) {
+    if (hangs && !isHanging.get()) {
       context.log.accept(
           Level.WARNING,
           "writing %s takes longer than %d s: its disk or network share does not respond (other files are still updated); check the mount"
               .formatted(this, GroupFile.HANGING.toSeconds()));
     }
-    isHanging = hangs;
+    isHanging.set(hangs);
   }
 
   /** Returns the state after the last step. */
   GroupStatus status() {
-    return isHanging ? last.status.hanging() : last.status;
+    return isHanging.get() ? status.get().hanging() : status.get();
   }
 
   /**

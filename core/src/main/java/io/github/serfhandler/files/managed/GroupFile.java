@@ -21,7 +21,9 @@ import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.Content;
 import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.RetrySchedule;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.Utf8Buffer;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -63,6 +65,8 @@ final class GroupFile extends ManagedFile {
 
   /** The update attempt in progress; null if there is none. */
   private volatile @Nullable Attempt attempt;
+
+  private final Trigger writes = new Trigger();
 
   /**
    * The configuration keys that the file contains, plus those that failed attempts have read since;
@@ -137,7 +141,7 @@ final class GroupFile extends ManagedFile {
     boolean isForConfiguration = isStale();
     boolean wasPublic = Files.exists(path()) && !FileAccess.isPrivate(path());
     boolean isMade = false;
-    attempt = new Attempt(context.now(), /* isChecking= */ false);
+    beginWrite();
     try {
       boolean isReplaced = write(snapshot, buffer) == WriteResult.UPDATED;
       // An edit outside the managed block is not a conflict if the block had to change anyway.
@@ -178,7 +182,13 @@ final class GroupFile extends ManagedFile {
     } finally {
       rememberKeys(isMade);
       attempt = null;
+      writes.fire();
     }
+  }
+
+  private void beginWrite() {
+    attempt = new Attempt(context.now(), /* isChecking= */ false);
+    writes.fire();
   }
 
   private WriteResult write(Snapshot snapshot, Utf8Buffer buffer) throws InterruptedException {
@@ -237,7 +247,7 @@ final class GroupFile extends ManagedFile {
           worker.awaitProgram(
               () -> context.runner().run(check.withFile(file), ProgramRunner.NO_INPUT));
     } finally {
-      attempt = new Attempt(context.now(), /* isChecking= */ false);
+      beginWrite();
     }
     if (!result.succeeded()) {
       String old = Files.exists(path()) ? "the old file is kept" : "there is no file yet";
@@ -466,10 +476,11 @@ final class GroupFile extends ManagedFile {
 
   /** Returns whether the file's disk or network share is not responding. */
   boolean isHanging() {
+    writes.track();
     Attempt running = attempt;
     return running != null
         && !running.isChecking
-        && context.now() - running.since > HANGING.toNanos();
+        && Reactions.isDue(running.since + HANGING.toNanos() + 1 - context.now());
   }
 
   private Progress updating() {

@@ -47,7 +47,7 @@ public class ManagedFile {
   private String block;
 
   /** The file's fingerprint after the last update attempt; null before the first. */
-  private @Nullable FileFingerprint known;
+  private volatile @Nullable FileFingerprint known;
 
   private @Nullable Snapshot renderedSnapshot;
 
@@ -94,10 +94,10 @@ public class ManagedFile {
     return known != null && spec.renderer().isStale();
   }
 
-  /** Returns whether the file or its renderer's input has changed, and tracks both. */
+  /** Returns whether the file or its renderer's input has changed, and tracks both. Thread-safe. */
   public final boolean needsRepair() {
     FileEvents.track(path());
-    return externalEdit() != null || isStale();
+    return isStale() || externalEdit() != null;
   }
 
   /**

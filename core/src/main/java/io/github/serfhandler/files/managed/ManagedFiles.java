@@ -13,7 +13,9 @@ import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.SharedThreads;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -27,7 +29,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -44,15 +45,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A configuration change is first written to all files that depend on it. Then the commands run,
  * and finally {@link #progress(String)} reports completion. Files that are edited or deleted
- * externally are rewritten with the next snapshot. A reload that is pending when this object is
- * closed, or when the process crashes, runs at the next start.
+ * externally are rewritten when {@link FileEvents} reports that, or later in a {@link
+ * WriteConflict}. A reload that is pending when this object is closed, or when the process crashes,
+ * runs at the next start.
  */
 public final class ManagedFiles implements AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
   public static final String STATUS_FILE = "files.json";
 
   private static final Duration CLOSE_TIMEOUT = ProgramRunner.MAX_TERMINATION_TIME.plusSeconds(1);
-  private static final long MIN_STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The minimum time between two reactions to edits, so that two writers of a file cannot loop. */
+  private static final Duration EDIT_SPACING = Duration.ofSeconds(3);
 
   private final SharedThreads threads;
   private final FileGroups groups;
@@ -77,9 +81,6 @@ public final class ManagedFiles implements AutoCloseable {
 
   /** Serializes the writes of the status file. */
   private final Object statusLock = new Object();
-
-  @GuardedBy("statusLock")
-  private long writtenAt = System.nanoTime() - MIN_STATUS_NANOS;
 
   /** Creates the groups without starting their threads. */
   ManagedFiles(
@@ -123,6 +124,12 @@ public final class ManagedFiles implements AutoCloseable {
     FileGroup group = new FileGroup(specs, followUp, context, worker);
     groups.add(group);
     threads.add("files-" + group, worker, group::step, log);
+    if (!specs.isEmpty()) {
+      WorkerThread watcher = new WorkerThread();
+      Reactions edits = new Reactions(context.nanos(), FileEvents.SETTLE_TIME, watcher::signal);
+      edits.add("edits of managed files", EDIT_SPACING, group::findEdits);
+      threads.add("edits-" + group, watcher, edits::run, log);
+    }
     if (group.hasPrograms()) {
       threads.add(
           "live-" + group, group.follower, () -> DiskAccess.forbidIn(group::followSnapshots), log);
@@ -308,20 +315,9 @@ public final class ManagedFiles implements AutoCloseable {
     groups().stream().filter(group -> group.dependsOn(key)).forEach(FileGroup::requestRecheck);
   }
 
-  /**
-   * Writes the status file and logs files whose writes are hanging. Does so at most once a second.
-   */
+  /** Writes the status file and logs files whose writes are hanging. Tracks its inputs. */
   public void writeStatus() {
-    writeStatus(MIN_STATUS_NANOS);
-  }
-
-  private void writeStatus(long minInterval) {
     synchronized (statusLock) {
-      long now = System.nanoTime();
-      if (now - writtenAt < minInterval) {
-        return;
-      }
-      writtenAt = now;
       groups().forEach(FileGroup::reportHanging);
       List<GroupStatus> status = status();
       if (!status.isEmpty()) {
@@ -475,7 +471,7 @@ public final class ManagedFiles implements AutoCloseable {
                 .formatted(left, finishing ? "soon, or " : ""));
       }
     }
-    writeStatus(/* minInterval= */ 0);
+    writeStatus();
   }
 
   /**
