@@ -215,6 +215,22 @@ class ConfigFiles {
     return List.of(records.resolve(product), confDir.resolve(product));
   }
 
+  /** Returns the directory that has a subdirectory for each of the {@link #storedProducts}. */
+  Path records() {
+    return records;
+  }
+
+  /** Returns the name of the key whose state depends on a file; empty if there is none. */
+  static String keyOf(String fileName) {
+    for (String ending : List.of(FILE, RECORD, RECORD + BROKEN, STAGED)) {
+      if (fileName.endsWith(ending)) {
+        String name = fileName.substring(0, fileName.length() - ending.length());
+        return NameRules.isLegal(name) ? name : "";
+      }
+    }
+    return "";
+  }
+
   int countRecords() {
     int count = 0;
     for (String product : names(records, "")) {

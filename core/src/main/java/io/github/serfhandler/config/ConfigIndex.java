@@ -3,14 +3,20 @@ package io.github.serfhandler.config;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
+import io.github.serfhandler.util.WorkerThread;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,18 +33,18 @@ import org.jspecify.annotations.Nullable;
  * An in-memory index of the keys in a {@link ConfigStore}, without their contents. It needs about
  * 800 bytes per key. Thread-safe; other threads can read while one thread refreshes.
  *
- * <p>A refresh reads only files whose inode, size or timestamp has changed, so it can run every few
- * seconds. Like {@link ConfigStore#states}, it completes updates that a crash interrupted.
+ * <p>A scan reads only files whose inode, size or timestamp has changed. Like {@link
+ * ConfigStore#states}, it completes updates that a crash interrupted.
  *
  * <p>Several components of a process {@link #share} one index. Each refreshes the products that it
  * needs and receives all changes since its own last refresh, whichever component found them.
+ *
+ * <p>Once a component {@link #follow}s the index, the task {@code config-index} reads the keys that
+ * {@link FileEvents} names. It scans a product if events are lost, and as the safety net. For a
+ * large product, each run of the safety net checks only a part of the keys.
  */
 public final class ConfigIndex implements AutoCloseable {
-  /**
-   * How long a component that has called {@link #follow} relies on another component's scan before
-   * it scans the directories itself.
-   */
-  private static final long FOLLOW_MILLIS = 10_000;
+  private static final Duration RETRY = Duration.ofSeconds(5);
 
   /** If an unchanged directory has more files than this, each refresh checks only some of them. */
   private static final int LARGE = 2000;
@@ -80,12 +86,81 @@ public final class ConfigIndex implements AutoCloseable {
   }
 
   /**
-   * Makes this component rely on the directory scans of other components, as long as there are any.
+   * Makes this component rely on file events, so that its refreshes scan only new products.
    *
-   * @param onChange called when another component has found a change; must not block
+   * @param onChange called when a refresh would have a new result, or the {@link #storedProducts}
+   *     have changed; must not block
    */
   public void follow(Runnable onChange) {
     signal = onChange;
+    synchronized (data.watcherLock) {
+      if (data.watcher == null) {
+        WorkerThread worker = WorkerThread.shared();
+        Reactions tasks = new Reactions(System::nanoTime, FileEvents.SETTLE_TIME, worker::signal);
+        ConfigIndex reader = new ConfigIndex(data);
+        data.handles.remove(reader); // It finds changes, but receives none.
+        tasks.add("configuration files", Duration.ZERO, reader::watch);
+        worker.start("config-index", tasks::run, System.getLogger("io.github.serfhandler.sync"));
+        data.watcher = worker;
+      }
+    }
+  }
+
+  /** Returns the products of which this node has ever stored a key. Accesses the disk. */
+  public Set<String> storedProducts() {
+    return data.store.files().storedProducts();
+  }
+
+  private void watch() {
+    data.watched.track();
+    FileEvents.trackEntries(data.store.files().records());
+    try {
+      for (String product : data.products.keySet()) {
+        synchronized (data) {
+          Product known = data.products.get(product);
+          if (known != null) {
+            watch(product, known);
+          }
+        }
+      }
+      Set<String> stored = storedProducts();
+      if (!stored.equals(data.stored)) {
+        data.stored = stored;
+        data.handles.forEach(this::wake);
+      }
+    } catch (StoreException e) {
+      Reactions.pollIn(RETRY); // The components report the unreadable directory.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void watch(String product, Product known) throws InterruptedException {
+    known.events.forEach(FileEvents.Changes::track);
+    Set<String> names = known.takeChanged();
+    // Half of the interval ensures that each run of the safety net counts.
+    if (names != null
+        && System.nanoTime() - known.comparedAt > Reactions.COMPARISON.toNanos() / 2) {
+      known.comparedAt = System.nanoTime();
+      int rounds = rounds(known.readings.size());
+      int round = known.round % rounds;
+      if (round == 0) {
+        names = null;
+      } else {
+        known.round++;
+        known.readings.keySet().stream()
+            .filter(name -> Math.floorMod(name.hashCode(), rounds) == round)
+            .forEach(names::add);
+      }
+    }
+    update(product, known, names);
+    if (!known.problem.isEmpty() || !known.failing.isEmpty()) {
+      Reactions.pollIn(RETRY);
+    }
+  }
+
+  private static int rounds(int keys) {
+    return keys > LARGE ? 1 + keys / FILES_PER_ROUND : 1;
   }
 
   /**
@@ -98,6 +173,15 @@ public final class ConfigIndex implements AutoCloseable {
     final List<ConfigIndex> handles = new CopyOnWriteArrayList<>();
     final Map<String, Product> products = new ConcurrentHashMap<>();
 
+    /** Fires when there is a new product to watch, or a failure to retry. */
+    final Trigger watched = new Trigger();
+
+    /** A separate lock, so that a new component does not wait for a scan. */
+    final Object watcherLock = new Object();
+
+    @Nullable WorkerThread watcher;
+    volatile Set<String> stored = Set.of();
+
     Data(ConfigStore store, Clock clock) {
       this.store = store;
       this.clock = clock;
@@ -105,7 +189,13 @@ public final class ConfigIndex implements AutoCloseable {
 
     /** Drops the products that no component needs. */
     void forgetUnwanted() {
-      products.keySet().removeIf(product -> handles.stream().noneMatch(u -> u.wants(product)));
+      products.forEach(
+          (product, known) -> {
+            if (handles.stream().noneMatch(u -> u.wants(product))) {
+              products.remove(product);
+              known.events.forEach(FileEvents.Changes::close);
+            }
+          });
     }
   }
 
@@ -128,13 +218,46 @@ public final class ConfigIndex implements AutoCloseable {
     int round;
     volatile String problem = "";
 
-    /** The component that last scanned the directories; {@code readAt} is the time of that scan. */
-    @Nullable ConfigIndex reader;
+    /** The events of the history files, and those of the value files. */
+    final List<FileEvents.Changes> events;
 
-    long readAt;
+    /** The keys whose state can change without an event. */
+    final Set<String> failing = new HashSet<>();
 
-    /** {@link ValueReaders#changeSets} at that scan. */
-    long changeSets;
+    long comparedAt = System.nanoTime();
+
+    /** Whether a write is known whose event may not have arrived yet. */
+    boolean isInvalid;
+
+    /** {@link ValueReaders#changeSets} at the last refresh; -1 before the first. */
+    long changeSets = -1;
+
+    Product(List<Path> folders) {
+      events =
+          folders.stream()
+              .map(
+                  folder ->
+                      new FileEvents.Changes(folder, name -> !ConfigFiles.keyOf(name).isEmpty()))
+              .toList();
+    }
+
+    /** Returns the keys that may have changed; null if the directories must be scanned. */
+    @Nullable Set<String> takeChanged() {
+      Set<String> names = new TreeSet<>(failing);
+      boolean isComplete = problem.isEmpty();
+      for (FileEvents.Changes folder : events) {
+        Optional<Set<String>> files = folder.take();
+        isComplete &= files.isPresent();
+        files.orElse(Set.of()).forEach(file -> names.add(ConfigFiles.keyOf(file)));
+      }
+      if (!isComplete) {
+        // A scan skips most settled files of a large product.
+        names.forEach(
+            name ->
+                readings.computeIfPresent(name, (same, last) -> new Reading(null, last.content())));
+      }
+      return isComplete ? names : null;
+    }
   }
 
   /**
@@ -176,8 +299,11 @@ public final class ConfigIndex implements AutoCloseable {
       data.forgetUnwanted();
       List<String> problems = new ArrayList<>();
       for (String product : new TreeSet<>(products)) {
-        Product known = data.products.computeIfAbsent(product, unused -> new Product());
+        Product known =
+            data.products.computeIfAbsent(
+                product, unused -> new Product(data.store.files().directories(product)));
         if (!before.contains(product)) {
+          data.watched.fire();
           known.keys.forEach(
               (name, state) ->
                   add(new Change(new Key(product, name), Optional.empty(), Optional.of(state))));
@@ -197,24 +323,49 @@ public final class ConfigIndex implements AutoCloseable {
   }
 
   private void refresh(String product, Product known) throws InterruptedException {
-    long now = data.clock.millis();
-    boolean follows = signal != null && known.reader != null && known.reader != this;
-    // The other component may have refreshed only some keys of a change set so far.
+    // Only some keys of a change set may have been read so far.
     long changeSets = data.store.readers().changeSets();
-    if (follows && changeSets == known.changeSets && Math.abs(now - known.readAt) < FOLLOW_MILLIS) {
-      return;
+    if (signal == null || changeSets != known.changeSets) {
+      update(product, known, null);
+    } else if (known.isInvalid) {
+      boolean hasEvents = known.readings.size() > LARGE && known.events.get(0).flush();
+      update(product, known, hasEvents ? known.takeChanged() : null);
     }
-    known.reader = this;
-    known.readAt = now;
     known.changeSets = changeSets;
+    known.isInvalid = false;
+  }
+
+  /** Checks some keys of a product, or scans its directories if {@code names} is null. */
+  private void update(String product, Product known, @Nullable Set<String> names)
+      throws InterruptedException {
     List<Change> changes = new ArrayList<>();
+    String before = known.problem;
     try {
-      refresh(product, known, changes);
+      data.store.files().checkProduct(product);
+      if (names == null) {
+        scan(product, known, changes);
+      } else {
+        for (String name : names) {
+          check(known, new Key(product, name), /* recordsChanged= */ true, changes);
+        }
+      }
       known.problem = "";
     } catch (RejectedException | StoreException e) {
       known.problem = String.valueOf(e.getMessage());
     } finally {
       changes.forEach(this::publish);
+    }
+    if (!known.problem.equals(before)) {
+      data.watched.fire();
+      data.handles.forEach(this::wake);
+    }
+  }
+
+  private void wake(ConfigIndex user) {
+    Reactions.resultChanged();
+    Runnable onChange = user.signal;
+    if (user != this && onChange != null) {
+      onChange.run();
     }
   }
 
@@ -223,10 +374,7 @@ public final class ConfigIndex implements AutoCloseable {
     for (ConfigIndex user : data.handles) {
       if (user.wants(change.key().product())) {
         user.add(change);
-        Runnable onChange = user.signal;
-        if (user != this && onChange != null) {
-          onChange.run();
-        }
+        wake(user);
       }
     }
   }
@@ -249,12 +397,17 @@ public final class ConfigIndex implements AutoCloseable {
       data.handles.remove(this);
       data.forgetUnwanted();
     }
+    synchronized (data.watcherLock) {
+      if (data.watcher != null && data.handles.stream().allMatch(user -> user.signal == null)) {
+        data.watcher.close();
+        data.watcher = null;
+      }
+    }
   }
 
-  private void refresh(String product, Product known, List<Change> changes)
+  private void scan(String product, Product known, List<Change> changes)
       throws InterruptedException {
     ConfigFiles files = data.store.files();
-    files.checkProduct(product);
     long now = data.clock.millis();
     List<FileFingerprint> directories = fingerprints(files.directories(product));
     boolean recordsChanged =
@@ -268,7 +421,7 @@ public final class ConfigIndex implements AutoCloseable {
       int others = data.products.values().stream().mapToInt(each -> each.keys.size()).sum();
       data.store.limit().checkMemory(others - known.keys.size() + names.size());
     }
-    int rounds = names.size() > LARGE ? 1 + names.size() / FILES_PER_ROUND : 1;
+    int rounds = rounds(names.size());
     int round = known.round++ % rounds;
     for (String name : names) {
       Reading last = known.readings.get(name);
@@ -276,24 +429,38 @@ public final class ConfigIndex implements AutoCloseable {
       if (isUnchanged && read != null && Math.floorMod(name.hashCode(), rounds) != round) {
         continue; // Only an in-place edit can have changed this file, and a later round checks it.
       }
-      Key key = new Key(product, name);
-      // Users may edit a value file in place, but history files are always replaced, which changes
-      // their directory.
-      if (read == null
-          || !fingerprint(files.file(key)).equals(read.get(1))
-          || (recordsChanged && !fingerprint(files.record(key)).equals(read.get(0)))) {
-        int found = changes.size();
-        read(known, key, fingerprints(files.of(key)), changes);
-        Reading next = known.readings.get(name);
-        if (found == changes.size()
-            && last != null
-            && next != null
-            && !last.content().equals(next.content())) {
-          data.handles.stream().filter(u -> u.wants(product)).forEach(u -> u.rewritten.add(key));
+      check(known, new Key(product, name), recordsChanged, changes);
+    }
+    known.directories = isSettled(directories, now) ? directories : List.of();
+  }
+
+  /** Reads a key if one of its files has changed. */
+  private void check(Product known, Key key, boolean recordsChanged, List<Change> changes)
+      throws InterruptedException {
+    ConfigFiles files = data.store.files();
+    Reading last = known.readings.get(key.name());
+    List<FileFingerprint> read = last == null ? null : last.settled();
+    // Users may edit a value file in place, but history files are always replaced, which changes
+    // their directory.
+    if (read != null
+        && fingerprint(files.file(key)).equals(read.get(1))
+        && (!recordsChanged || fingerprint(files.record(key)).equals(read.get(0)))) {
+      return;
+    }
+    int found = changes.size();
+    read(known, key, fingerprints(files.of(key)), changes);
+    Reading next = known.readings.get(key.name());
+    if (found == changes.size()
+        && last != null
+        && next != null
+        && !last.content().equals(next.content())) {
+      for (ConfigIndex user : data.handles) {
+        if (user.wants(key.product())) {
+          user.rewritten.add(key);
+          wake(user);
         }
       }
     }
-    known.directories = isSettled(directories, now) ? directories : List.of();
   }
 
   /** Removes the keys of a product that are not in {@code names}. */
@@ -308,10 +475,10 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /** Makes the next refresh scan the directories, even if this component {@link #follow}s. */
+  /** Makes the next refresh find all versions that were stored before this call. */
   public void invalidate() {
     synchronized (data) {
-      data.products.values().forEach(product -> product.reader = null);
+      data.products.values().forEach(product -> product.isInvalid = true);
     }
   }
 
@@ -347,14 +514,19 @@ public final class ConfigIndex implements AutoCloseable {
     long now = data.clock.millis();
     KeyState state = data.store.readState(key);
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
+    // BEHIND and UNREADABLE can resolve without any change to the files themselves.
+    Drift drift = state.drift().orElse(null);
+    boolean isFailing = drift == Drift.BEHIND || drift == Drift.UNREADABLE;
+    if (!isFailing) {
+      known.failing.remove(name);
+    } else if (known.failing.add(name)) {
+      data.watched.fire();
+    }
     Optional<KeyState> current = Optional.empty();
     if (state.newest().isPresent() || state.drift().isPresent()) {
       current = Optional.of(state);
       known.keys.put(name, state);
-      // BEHIND and UNREADABLE can resolve without any change to the files themselves.
-      Drift drift = state.drift().orElse(null);
-      boolean isSettled =
-          drift != Drift.BEHIND && drift != Drift.UNREADABLE && isSettled(found, now);
+      boolean isSettled = !isFailing && isSettled(found, now);
       FileFingerprint content = FileFingerprint.of(data.store.files().file(key));
       known.readings.put(name, new Reading(isSettled ? found : null, content));
     } else {

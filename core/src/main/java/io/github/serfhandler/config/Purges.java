@@ -4,6 +4,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Trigger;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,6 +33,9 @@ public final class Purges {
 
   /** The reason of each failure, by key. */
   private final Map<Key, String> failures = new ConcurrentHashMap<>();
+
+  private final Trigger newFailures = new Trigger();
+  private volatile Runnable onFailure = () -> {};
 
   Purges(Replica replica, ConfigStore store) {
     this.replica = replica;
@@ -115,6 +119,8 @@ public final class Purges {
   private void failed(Key key, RuntimeException e) {
     if (failures.put(key, String.valueOf(e.getMessage())) == null) {
       store.notice("cannot erase the earlier values of " + key + ": " + e.getMessage());
+      newFailures.fire();
+      onFailure.run();
     }
   }
 
@@ -150,6 +156,11 @@ public final class Purges {
     }
   }
 
+  /** Sets a listener for each new failure, which needs a {@link #retry}. It must not block. */
+  public void onFailure(Runnable listener) {
+    onFailure = listener;
+  }
+
   /** Repeats the erasures that have failed. */
   public void retry() throws InterruptedException {
     for (Key key : List.copyOf(failures.keySet())) {
@@ -159,6 +170,7 @@ public final class Purges {
 
   /** Returns a problem while values cannot be erased. Does not block. */
   public List<Problem> problems() {
+    newFailures.track();
     Map<Key, String> all = new TreeMap<>(failures);
     if (all.isEmpty()) {
       return List.of();

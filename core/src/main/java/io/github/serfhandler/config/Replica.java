@@ -10,6 +10,7 @@ import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Sha256;
+import io.github.serfhandler.util.Trigger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -202,6 +203,8 @@ public final class Replica {
    * another rejection nor affects the status of a product.
    */
   private volatile Map.@Nullable Entry<Key, Rejection> distrusted;
+
+  private final Trigger newRejections = new Trigger();
 
   /**
    * A newer version that this node has rejected or failed to obtain.
@@ -417,6 +420,7 @@ public final class Replica {
    * version. Each occurrence yields a new object, so identity shows whether it was received again.
    */
   public Optional<Map.Entry<Key, Rejection>> distrusted() {
+    newRejections.track();
     return Optional.ofNullable(distrusted);
   }
 
@@ -426,6 +430,7 @@ public final class Replica {
       return trust.check(key, version, signature);
     } catch (RejectedException e) {
       distrusted = Map.entry(key, new Rejection(version.number(), e.reason(), false));
+      newRejections.fire();
       throw e;
     }
   }
@@ -464,6 +469,7 @@ public final class Replica {
    * have stored them, or newer versions, in the meantime.
    */
   public Map<Key, Rejection> rejections() {
+    newRejections.track();
     synchronized (rejected) {
       return Map.copyOf(rejected);
     }
@@ -478,6 +484,7 @@ public final class Replica {
         rejected.remove(rejected.keySet().iterator().next());
       }
     }
+    newRejections.fire();
   }
 
   private void applied(Update update, UpdateResult result) {

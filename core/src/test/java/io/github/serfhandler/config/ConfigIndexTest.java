@@ -4,10 +4,13 @@ import static io.github.serfhandler.config.Updates.deletion;
 import static io.github.serfhandler.config.Updates.store;
 import static io.github.serfhandler.config.Updates.update;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.ConfigIndex.Change;
 import io.github.serfhandler.config.ConfigIndex.Refreshed;
 import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.util.Reactions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -15,6 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,9 +148,9 @@ class ConfigIndexTest {
         .isEqualTo("product1/early - -> version 1");
     store.apply(update("product1", "late", 1, "x"), "test");
     store.apply(update("product2", "other", 1, "x"), "test");
-    assertThat(text(follower.refresh(List.of("product1")))).as("it reads nothing").isEmpty();
+
     assertThat(reader.refresh(new Key("product1", "late"))).isPresent();
-    assertThat(signals).hasValue(1);
+    assertThat(signals).hasPositiveValue();
     assertThat(text(reader.refresh(PRODUCTS))).isEqualTo("product2/other - -> version 1");
     assertThat(text(follower.refresh(List.of("product1"))))
         .isEqualTo("product1/late - -> version 1");
@@ -159,6 +164,7 @@ class ConfigIndexTest {
     assertThat(later.refresh(PRODUCTS).changes()).hasSize(4);
     assertThat(text(follower.refresh(List.of("product2"))))
         .isEqualTo("product2/last - -> version 1");
+    follower.close();
   }
 
   /**
@@ -213,5 +219,58 @@ class ConfigIndexTest {
     assertThat(index.refresh(List.of("product0", "product1")).changes()).hasSize(6);
     assertThat(notices).singleElement().asString().startsWith("this node stores 6 keys and will");
     assertThat(few.apply(update("product0", "key0", 2, "b"), "test").changed()).isTrue();
+  }
+
+  @Test
+  void findsWritesOfOtherProcessesAndEditsByTheirEvents() throws Exception {
+    try (ConfigIndex index = new ConfigIndex(store(folder), Clock.systemUTC())) {
+      index.follow(() -> {});
+      index.refresh(PRODUCTS);
+      for (int number = 1; number <= 2; number++) {
+        store(folder).apply(update(number, "a"), "test");
+        awaitChange(index, "-> version " + number);
+      }
+      Files.writeString(file(), "hand");
+      awaitChange(index, "BROKEN");
+    }
+  }
+
+  private static void awaitChange(ConfigIndex index, String end) {
+    await()
+        .atMost(Reactions.COMPARISON.dividedBy(2))
+        .until(() -> text(index.refresh(PRODUCTS)).endsWith(end));
+  }
+
+  @Test
+  void examinesOnlyTheWrittenKeyOfALargeProduct() throws Exception {
+    store(folder).apply(update(1, "a"), "test");
+    for (int i = 0; i < 2100; i++) {
+      Files.writeString(folder.resolve("product1/" + i + ".json"), "{}");
+    }
+    AtomicInteger listings = new AtomicInteger();
+    ConfigFiles files =
+        new ConfigFiles(folder, new FileStore(Updates.CLOCK, notice -> {}), OptionalInt.empty()) {
+          @Override
+          SortedSet<String> names(String product) {
+            listings.addAndGet(product.equals("product1") ? 1 : 0);
+            return super.names(product);
+          }
+        };
+    ConfigStore store =
+        new ConfigStore(files, ConfigLock.TIMEOUT, 5000, Updates.CLOCK, 1, notice -> {});
+    try (ConfigIndex index = new ConfigIndex(store, Clock.systemUTC())) {
+      index.follow(() -> {});
+      index.refresh(PRODUCTS);
+      store(folder).apply(update(2, "b"), "test");
+      awaitChange(index, "-> version 2");
+      listings.set(0);
+
+      store(folder).apply(update(3, "c"), "test");
+      awaitChange(index, "-> version 3");
+      store(folder).apply(update(4, "d"), "test");
+      index.invalidate();
+      assertThat(text(index.refresh(PRODUCTS))).endsWith("-> version 4");
+      assertThat(listings).hasValue(0);
+    }
   }
 }

@@ -108,7 +108,7 @@ final class ConfigModule implements AgentModule {
   @Override
   public void register(Registry registry) {
     List<Problem> invalidKeys = UnusableKeys.tolerate(settings, context.store(), Context::warn);
-    registry.report(Duration.ZERO, () -> invalidKeys);
+    registry.report("unusable keys", Duration.ZERO, () -> invalidKeys);
     sync.ifPresent(
         running -> {
           LocalServices services = context.state().services();
@@ -116,7 +116,7 @@ final class ConfigModule implements AgentModule {
           registry.lifecycle.add(Part.CONFIG_SYNC, () -> services.setOtherTags(Map.of()));
           registry.lifecycle.add(Part.CONFIG_SYNC, running::close);
           registry.listen(Stage.CONFIG_SYNC, running);
-          registry.report(context.timing().retryGrace(), running::problems);
+          registry.report("configuration", context.timing().retryGrace(), running::problems);
           registry.metrics.add(running::collect);
         });
   }

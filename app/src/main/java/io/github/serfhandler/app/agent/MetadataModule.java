@@ -14,6 +14,7 @@ import io.github.serfhandler.service.legacy.MetadataPublisher;
 import io.github.serfhandler.service.legacy.MetadataPublisher.Demand;
 import io.github.serfhandler.service.replication.LocalRecord;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.function.Consumer;
 
 /** Publishes the metadata of registered services as configuration keys, for older nodes. */
@@ -82,6 +83,7 @@ final class MetadataModule implements AgentModule {
           publisher.close();
         });
     registry.listen(Stage.METADATA, publisher);
-    registry.report(context.timing().retryGrace(), publisher::problems);
+    registry.inMemory.add("metadata demand", Duration.ZERO, publisher::checkDemand);
+    registry.report("metadata", context.timing().retryGrace(), publisher::problems);
   }
 }

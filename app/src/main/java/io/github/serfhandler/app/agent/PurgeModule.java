@@ -23,7 +23,8 @@ final class PurgeModule implements AgentModule {
   @Override
   public void register(Registry registry) {
     registry.lifecycle.add(Lifecycle.Part.CONFIG_SYNC, worker::close);
-    registry.report(Duration.ZERO, purges::problems);
+    purges.onFailure(worker::signal);
+    registry.report("purges", Duration.ZERO, purges::problems);
     worker.start("config-purge", this::step, Daemon.LOG);
   }
 
@@ -37,6 +38,6 @@ final class PurgeModule implements AgentModule {
         Daemon.LOG.log(System.Logger.Level.DEBUG, String.valueOf(e.getMessage()));
       }
     }
-    return RETRY_INTERVAL.toNanos();
+    return isSwept && purges.problems().isEmpty() ? WorkerThread.NEVER : RETRY_INTERVAL.toNanos();
   }
 }

@@ -43,7 +43,7 @@ final class RolloutModule implements AgentModule, SnapshotListener {
   public void register(Registry registry) {
     registry.lifecycle.add(Part.ROLLOUTS, rollouts::close);
     registry.listen(Stage.SUPERVISED_PROGRAMS, this);
-    registry.report(context.timing().retryGrace(), rollouts::problems);
+    registry.report("rolling updates", context.timing().retryGrace(), rollouts::problems);
     registry.metrics.add(rollouts::collect);
     rollouts.onChange(
         (key, text) -> context.state().history().add(Change.Kind.ROLLOUT, key.toString(), text));

@@ -74,7 +74,8 @@ final class SourceModule implements AgentModule {
         running -> {
           registry.lifecycle.add(Part.STORES, running::close);
           registry.listen(Stage.SOURCES, running);
-          registry.report(context.timing().retryGrace(), running::problems);
+          registry.report(
+              "configuration sources", context.timing().retryGrace(), running::problems);
           registry.metrics.add(running::collect);
         });
   }

@@ -20,6 +20,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -100,8 +101,8 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private volatile BiConsumer<Key, String> history = (key, text) -> {};
 
   // Copies for readers that must not block on file I/O.
-  private volatile List<RolloutProgress> progress = List.of();
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<RolloutProgress>> progress = new Tracked<>(List.of());
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
   /** The state of one key's rolling update on this node. */
   private static final class KeyRollout {
@@ -739,8 +740,8 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       known.addProblems(key, nanoTime.getAsLong(), found);
       isBusy |= !known.isOver();
     }
-    progress = List.copyOf(heard);
-    problems = List.copyOf(found);
+    progress.set(List.copyOf(heard));
+    problems.set(List.copyOf(found));
     return isBusy ? STEP_NANOS : WorkerThread.NEVER;
   }
 
@@ -802,7 +803,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
 
   @Override
   public List<RolloutProgress> progress() {
-    return progress;
+    return progress.get();
   }
 
   /**
@@ -810,7 +811,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
    * ten minutes.
    */
   public List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   /**
@@ -818,7 +819,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
    */
   public void collect(MetricSink sink) {
     sink.gauge(
-        "serf_handler_config_rollouts", "Number of rolling updates in progress.", progress.size());
+        "serf_handler_config_rollouts",
+        "Number of rolling updates in progress.",
+        progress().size());
     sink.counter(
         "serf_handler_config_rollouts_failed_total",
         "Number of staged versions that this node rolled back because of a failure.",

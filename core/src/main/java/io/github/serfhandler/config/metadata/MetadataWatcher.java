@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,16 +27,18 @@ import org.jspecify.annotations.Nullable;
  * Caches the published tags and metadata of all services, once per process, and notifies their
  * users: the catalog and the publisher of this node's own metadata. Thread-safe.
  *
- * <p>The thread starts with the first listener. It checks for changes every five seconds, and
- * immediately when another component of the process has found a change.
+ * <p>The thread starts with the first listener. It runs when the {@link ConfigIndex} reports a
+ * change.
  */
 public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
-  private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long RETRY_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final ConfigIndex index;
   private final System.Logger log;
   private final WorkerThread worker = WorkerThread.shared();
   private final List<Consumer<PublishedMetadata>> listeners = new CopyOnWriteArrayList<>();
+
+  private final Set<Key> written = ConcurrentHashMap.newKeySet();
 
   /** Null until the files were read. */
   private volatile @Nullable PublishedMetadata latest;
@@ -102,14 +105,20 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   @Override
   public void changed(Key key, Version version) {
     if (key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
+      written.add(key);
       worker.signal();
     }
   }
 
   private long refresh() throws InterruptedException {
     boolean isChanged = latest == null;
+    boolean isComplete = false;
     try {
-      for (ConfigIndex.Change change : index.refresh(index.store().products()).changes()) {
+      for (Key key : List.copyOf(written)) {
+        written.remove(key);
+        index.reread(key);
+      }
+      for (ConfigIndex.Change change : index.refresh(index.storedProducts()).changes()) {
         if (change.key().name().startsWith(SharedMetadata.KEY_PREFIX)) {
           unread.add(change.key());
         }
@@ -117,6 +126,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
       for (Key key : List.copyOf(unread)) {
         isChanged |= read(key);
       }
+      isComplete = unread.isEmpty();
       // Keep the known metadata. If none has been read yet, services have no tags.
     } catch (StoreException e) {
       log.log(
@@ -126,7 +136,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     if (isChanged) {
       publish(new PublishedMetadata(shared, own));
     }
-    return REFRESH_NANOS;
+    return isComplete ? WorkerThread.NEVER : RETRY_NANOS;
   }
 
   private synchronized void publish(PublishedMetadata next) {

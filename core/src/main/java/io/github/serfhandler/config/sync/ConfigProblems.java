@@ -13,6 +13,8 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -91,6 +93,7 @@ final class ConfigProblems {
   private final Set<Key> retired = ConcurrentHashMap.newKeySet();
 
   private final LongSupplier nanoTime;
+  private final Trigger changes = new Trigger();
 
   @GuardedBy("this")
   private Optional<Map.Entry<Key, Replica.Rejection>> distrusted = Optional.empty();
@@ -99,7 +102,7 @@ final class ConfigProblems {
   @GuardedBy("this")
   private long distrustedAt;
 
-  private volatile Optional<String> limit = Optional.empty();
+  private final Tracked<Optional<String>> limit = new Tracked<>(Optional.empty());
 
   /**
    * Creates a collector for a replica.
@@ -125,6 +128,17 @@ final class ConfigProblems {
     } else {
       files.put(key, fault(key, drift));
     }
+    changes.fire();
+  }
+
+  /** Records that the index has other products, or other problems with them. */
+  void indexChanged() {
+    changes.fire();
+  }
+
+  /** Returns whether {@link #verifySignatures} or {@link #forget} may have work. */
+  boolean hasPendingWork() {
+    return !unverified.isEmpty() || !comparisonFailures.isEmpty() || !unsent.isEmpty();
   }
 
   /**
@@ -152,6 +166,7 @@ final class ConfigProblems {
         retired.remove(key);
       } else {
         retired.add(key);
+        changes.fire();
       }
     }
   }
@@ -221,17 +236,18 @@ final class ConfigProblems {
     }
   }
 
-  private static <K> void set(Map<K, String> problems, K key, String problem) {
+  private <K> void set(Map<K, String> problems, K key, String problem) {
     if (problem.isEmpty()) {
       problems.remove(key);
     } else {
       problems.put(key, problem);
+      changes.fire();
     }
   }
 
   /** Sets the warning that the key limit is near; empty if there is none. */
   void limit(Optional<String> warning) {
-    limit = warning;
+    limit.set(warning);
   }
 
   /** Clears a product's sync problems, because it matches another node or this node has left it. */
@@ -242,6 +258,7 @@ final class ConfigProblems {
 
   /** Returns all problems. */
   List<Problem> all() {
+    changes.track();
     Map<Key, Replica.Rejection> rejections = new TreeMap<>(replica.rejections());
     Map<Fault, List<Key>> missing = new LinkedHashMap<>();
     rejections.forEach((key, one) -> addMissing(key, one, missing));
@@ -298,13 +315,15 @@ final class ConfigProblems {
                   "other nodes cannot fetch configuration from this node")
               .because(port));
     }
-    limit.ifPresent(
-        text ->
-            found.add(
-                Problem.warning(
-                        ProblemCode.KEY_LIMIT_NEAR,
-                        "the number of configuration keys is close to the limit")
-                    .because(text)));
+    limit
+        .get()
+        .ifPresent(
+            text ->
+                found.add(
+                    Problem.warning(
+                            ProblemCode.KEY_LIMIT_NEAR,
+                            "the number of configuration keys is close to the limit")
+                        .because(text)));
     return found;
   }
 

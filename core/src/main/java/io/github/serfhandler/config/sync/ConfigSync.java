@@ -41,6 +41,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.CpuShortage;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -70,9 +71,8 @@ import org.jspecify.annotations.Nullable;
  * Serf agent on the thread {@code config-sync}, serves peers and fetches from them. Thread-safe.
  *
  * <p>All other threads only add messages to a bounded queue. If the queue is full, messages are
- * dropped. That is safe, because the next digest reports the same difference again, and file
- * changes are found by scanning the directories, which happens every few seconds and immediately
- * after a drop.
+ * dropped. That is safe, because the next digest reports the same difference again, and the {@link
+ * ConfigIndex} reports each changed file.
  */
 public final class ConfigSync
     implements Broadcaster, SnapshotListener, Replica.Listener, AutoCloseable {
@@ -81,7 +81,9 @@ public final class ConfigSync
   /** Maximum total size of the digests in the queue. A digest has about 400 bytes by default. */
   private static final int MAX_DIGEST_BYTES = 2 << 20;
 
-  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
+  /** The interval of {@link #maintain} while it has unfinished work. */
+  private static final Duration RETRY = Duration.ofSeconds(5);
+
   private static final Duration KEY_COUNT_INTERVAL = Duration.ofMinutes(1);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_LOGGED_ONCE = 1000;
@@ -121,8 +123,9 @@ public final class ConfigSync
   private volatile boolean closing;
   private volatile boolean refreshNow = true;
   private volatile boolean isSerfAvailable;
+  private volatile boolean hasIndexChanged;
 
-  /** A copy of {@link AntiEntropy#outOfSync} that may be a few seconds old. */
+  /** A copy of {@link AntiEntropy#outOfSync} for other threads. */
   private volatile Map<String, Boolean> outOfSync = Map.of();
 
   // Confined to the thread that polls the Serf agent.
@@ -134,7 +137,9 @@ public final class ConfigSync
   /** The read errors of the last refresh, kept so that each is logged only once. */
   private Set<String> loggedProblems = Set.of();
 
-  private long nextRefresh;
+  private @Nullable Member localMember;
+  private boolean needsMaintenance;
+  private long maintainedAt;
   private long nextCount;
 
   /**
@@ -173,7 +178,7 @@ public final class ConfigSync
     this.fetcher =
         secret == null
             ? null
-            : new PeerFetcher(replica, index, new PeerClient(secret), faults::compared, log);
+            : new PeerFetcher(replica, index, new PeerClient(secret), this::compared, log);
     this.server =
         secret == null || settings.listen().isEmpty()
             ? null
@@ -188,8 +193,13 @@ public final class ConfigSync
             network,
             new Random());
     this.leftProducts = new UnsubscribedProducts(replica.store(), files, confDir, log);
-    this.nextRefresh = nanoTime.getAsLong();
-    this.nextCount = nextRefresh;
+    this.maintainedAt = nanoTime.getAsLong();
+    this.nextCount = maintainedAt;
+    index.follow(
+        () -> {
+          hasIndexChanged = true;
+          worker.signal();
+        });
     replica.addListener(this);
     replica.useIndex(index);
     peers.subscribe(
@@ -201,6 +211,11 @@ public final class ConfigSync
           enqueue(
               bytes.length, () -> antiEntropy.directDigestReceived(bytes, nanoTime.getAsLong()));
         });
+  }
+
+  private void compared(String product, String problem) {
+    faults.compared(product, problem);
+    worker.signal();
   }
 
   /** Adds a route to the peer port, if this node has one. */
@@ -244,7 +259,9 @@ public final class ConfigSync
           server == null ? "" : Integer.toString(server.address().getPort()));
     }
     worker.start("config-sync", this::step, log);
-    enqueue(() -> onPass(result.snapshot(), local, nodes, healed));
+    if (!enqueue(() -> onPass(result.snapshot(), local, nodes, healed))) {
+      Reactions.pollIn(Duration.ofSeconds(1));
+    }
   }
 
   // Called by the threads that receive messages and updates.
@@ -362,26 +379,29 @@ public final class ConfigSync
       isDue = antiEntropy.nextDeadline() <= nanoTime.getAsLong();
     }
     long now = nanoTime.getAsLong();
-    if (refreshNow || now - nextRefresh >= 0) {
+    if (refreshNow || hasIndexChanged) {
       refreshAll(now);
-      if (isSerfAvailable) {
-        Set<String> used = new HashSet<>(replica.withKept(snapshot.subscription().products()));
-        outOfSync.forEach(
-            (product, isOutOfSync) -> {
-              if (isOutOfSync) { // Another node may not have everything yet.
-                used.add(product);
-              }
-            });
-        leftProducts.check(snapshot, used, now);
-        subscribe(now); // The check may have removed the files of a product.
-      } else {
-        leftProducts.restartDelay();
-      }
-      nextRefresh = nanoTime.getAsLong() + REFRESH_INTERVAL.toNanos();
     }
     antiEntropy.run(nanoTime.getAsLong());
+    if (needsMaintenance
+        || untilMaintenance(now) <= 0
+        || !outOfSync.equals(antiEntropy.outOfSync())) {
+      maintain(now);
+    }
+    long wait = WorkerThread.NEVER;
+    if (server != null && localMember != null && isSerfAvailable) {
+      tag.announce(server.address(), localMember, now);
+      wait = tag.remaining(now);
+    }
     now = nanoTime.getAsLong();
-    return queue.isEmpty() ? Math.min(nextRefresh - now, antiEntropy.nextDeadline() - now) : 0;
+    wait = Math.min(wait, Math.min(untilMaintenance(now), antiEntropy.nextDeadline() - now));
+    return queue.isEmpty() && !refreshNow ? wait : 0;
+  }
+
+  private long untilMaintenance(long now) {
+    boolean isPending = faults.hasPendingWork() || leftProducts.hasPendingWork();
+    return Math.min(
+        nextCount - now, isPending ? maintainedAt + RETRY.toNanos() - now : WorkerThread.NEVER);
   }
 
   /**
@@ -402,7 +422,12 @@ public final class ConfigSync
       throws InterruptedException {
     long now = nanoTime.getAsLong();
     antiEntropy.clusterSize(nodes);
+    needsMaintenance |=
+        healed
+            || !current.subscription().equals(snapshot.subscription())
+            || !current.subscription().products().containsAll(leftProducts.held());
     snapshot = current;
+    localMember = self;
     subscribe(now);
 
     if (healed) {
@@ -430,21 +455,31 @@ public final class ConfigSync
     }
   }
 
-  /** Scans the directories of all products for changes. */
+  /** Applies the changes that the index has found, and reads new products. */
   private void refreshAll(long now) throws InterruptedException {
     refreshNow = false;
+    hasIndexChanged = false;
     Set<String> readBefore = index.products();
     ConfigIndex.Refreshed refreshed = index.refresh(replica.shared());
     for (ConfigIndex.Change change : refreshed.changes()) {
       apply(change, !readBefore.contains(change.key().product()), now);
     }
     refreshed.rewritten().forEach(this::rewritten);
-    faults.verifySignatures();
     Set<String> found = Set.copyOf(refreshed.problems());
     for (String problem : found) {
       log.log(loggedProblems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
     }
+    if (!found.equals(loggedProblems) || !readBefore.equals(index.products())) {
+      faults.indexChanged();
+      needsMaintenance = true;
+    }
     loggedProblems = found;
+  }
+
+  /** Updates the problems, and removes the products that this node has left. */
+  private void maintain(long now) throws InterruptedException {
+    needsMaintenance = false;
+    faults.verifySignatures();
     outOfSync = antiEntropy.outOfSync();
     outOfSync.forEach(
         (product, isOutOfSync) -> {
@@ -460,6 +495,20 @@ public final class ConfigSync
         log.log(Level.DEBUG, "cannot count the keys: " + e.getMessage());
       }
     }
+    if (isSerfAvailable) {
+      Set<String> used = new HashSet<>(replica.withKept(snapshot.subscription().products()));
+      outOfSync.forEach(
+          (product, isOutOfSync) -> {
+            if (isOutOfSync) { // Another node may not have everything yet.
+              used.add(product);
+            }
+          });
+      leftProducts.check(snapshot, used, now);
+      subscribe(now); // The check may have removed the files of a product.
+    } else {
+      leftProducts.restartDelay();
+    }
+    maintainedAt = nanoTime.getAsLong();
   }
 
   /** Returns the problems of this node's configuration. Thread-safe. */
@@ -510,7 +559,7 @@ public final class ConfigSync
         apply(change.get(), /* isInitial= */ false, nanoTime.getAsLong());
       }
     } catch (RejectedException | StoreException e) {
-      log.log(Level.DEBUG, String.valueOf(e.getMessage())); // refreshAll() tries again.
+      log.log(Level.DEBUG, String.valueOf(e.getMessage())); // The index tries again.
     }
   }
 

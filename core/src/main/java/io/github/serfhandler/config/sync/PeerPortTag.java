@@ -4,6 +4,8 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.TagChange;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -32,7 +34,8 @@ public final class PeerPortTag {
   private boolean isOwn;
   private boolean hasWaited;
   private boolean hasCheckedAddress;
-  private volatile String problem = "";
+  private boolean isShown;
+  private final Tracked<String> problem = new Tracked<>("");
 
   PeerPortTag(SerfClient client, BooleanSupplier isSetWithServices, long now, Logger log) {
     this.client = client;
@@ -48,7 +51,12 @@ public final class PeerPortTag {
 
   /** Returns why others cannot fetch from this node; empty if they can. */
   String problem() {
-    return problem;
+    return problem.get();
+  }
+
+  /** Returns the nanoseconds until {@link #announce} must be repeated for an unchanged member. */
+  long remaining(long now) {
+    return isShown ? WorkerThread.NEVER : nextTry - now;
   }
 
   /**
@@ -68,10 +76,11 @@ public final class PeerPortTag {
               .formatted(listening.getHostAddress(), address.getHostAddress()));
     }
     hasCheckedAddress = true;
-    if (tag.equals(value)) {
+    isShown = tag.equals(value);
+    if (isShown) {
       hasWaited = false;
       isOwn = true;
-      problem = "";
+      problem.set("");
       return;
     }
     if (now - nextTry < 0) {
@@ -120,7 +129,7 @@ public final class PeerPortTag {
   }
 
   private void report(String found) {
-    log.log(found.equals(problem) ? Level.DEBUG : Level.WARNING, found);
-    problem = found;
+    log.log(found.equals(problem.get()) ? Level.DEBUG : Level.WARNING, found);
+    problem.set(found);
   }
 }

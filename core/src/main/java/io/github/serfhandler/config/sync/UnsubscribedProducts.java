@@ -54,8 +54,8 @@ final class UnsubscribedProducts {
   }
 
   /**
-   * Removes the products that were left long enough ago. Must be called regularly while the Serf
-   * agent is available.
+   * Removes the products that were left long enough ago. While the Serf agent is available, it must
+   * be called when an argument changes, and regularly while {@link #hasPendingWork}.
    *
    * @param snapshot provides this node's subscription. Nothing is removed if the subscription is
    *     empty, since the tag may have been lost by mistake, or if it is open
@@ -75,11 +75,16 @@ final class UnsubscribedProducts {
       }
       long since = missingSince.computeIfAbsent(product, p -> nanoTime);
       if (nanoTime - since >= REMOVAL_DELAY.toNanos()) {
-        missingSince.remove(product);
+        missingSince.put(product, nanoTime);
         remove(product);
       }
     }
     file.write(JsonArray.ofTexts(List.copyOf(held)).compact() + "\n");
+  }
+
+  /** Returns whether a removal or a write is pending. */
+  boolean hasPendingWork() {
+    return !missingSince.isEmpty() || !file.isWritten();
   }
 
   /** Returns this node's products, and those that it has left but whose files it still has. */
@@ -107,6 +112,7 @@ final class UnsubscribedProducts {
         log.log(Level.INFO, line);
       }
       held.remove(product);
+      missingSince.remove(product);
     } catch (RejectedException | StoreException e) {
       log.log(
           Level.WARNING,

@@ -29,6 +29,8 @@ import io.github.serfhandler.service.registry.PassLimiter;
 import io.github.serfhandler.service.replication.RecordedService;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.RateLimiter;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
@@ -95,11 +97,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private volatile @Nullable PublishedMetadata known;
   private volatile SortedMap<String, RecordedService> recorded = new TreeMap<>();
 
-  /** Confined to the thread that polls the Serf agent. */
+  private final Tracked<Boolean> hasSnapshot = new Tracked<>(false);
+  private final Tracked<Boolean> hasKeys = new Tracked<>(false);
+
+  /** Confined to the thread of {@link #checkDemand}. */
   private Demand lastDemand = Demand.NONE;
 
   /** For each service whose tags and metadata are not published, the reason. */
-  private volatile SortedMap<Service, String> unpublished = new TreeMap<>();
+  private final Tracked<SortedMap<Service, String>> unpublished = new Tracked<>(new TreeMap<>());
 
   // The following fields are confined to the worker thread.
 
@@ -218,12 +223,22 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   public void passed(PassResult result) {
     boolean isNew = !snapshot.catalog().equals(result.snapshot().catalog());
     show(result.snapshot());
-    PublishedMetadata published = known;
+    hasSnapshot.set(true);
+    if (isNew) {
+      worker.signal();
+    }
+  }
+
+  /**
+   * Starts or wakes the thread if the demand requires that, and tracks its inputs. Does not block.
+   */
+  public void checkDemand() {
     Demand now = demand.get();
-    if (now == Demand.PUBLISH || (published != null && !published.isEmpty())) {
+    if (hasSnapshot.get() && (now == Demand.PUBLISH || hasKeys.get())) {
       worker.start("metadata-publisher", this::work, log);
     }
-    if (isNew || now != lastDemand) {
+    if (now != lastDemand) {
+      Reactions.resultChanged();
       worker.signal();
     }
     lastDemand = now;
@@ -244,7 +259,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    * Returns a problem for each service whose tags and metadata other nodes do not see. Thread-safe.
    */
   public List<Problem> problems() {
-    return unpublished.entrySet().stream()
+    return unpublished.get().entrySet().stream()
         .map(
             one ->
                 Problem.warning(
@@ -262,6 +277,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /** Updates the metadata that all nodes have published. Does not block. */
   public void show(PublishedMetadata published) {
     known = published;
+    hasKeys.set(!published.isEmpty());
     worker.signal();
   }
 
@@ -300,7 +316,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       }
       next = Math.min(next, deleteUnused(round, needed));
     }
-    unpublished = problems;
+    unpublished.set(problems);
     return next;
   }
 

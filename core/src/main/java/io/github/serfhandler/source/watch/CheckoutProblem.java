@@ -55,6 +55,7 @@ final class CheckoutProblem {
     since = since == 0 ? millis.getAsLong() : since;
     if (!isReported && millis.getAsLong() - since >= GRACE_PERIOD.toMillis()) {
       isReported = true;
+      log.changes.fire();
       log.log(Level.WARNING, "out of date: " + now.problem() + "; " + now.remedy());
     }
   }

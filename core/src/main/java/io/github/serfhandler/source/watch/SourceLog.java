@@ -6,6 +6,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Trigger;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -37,6 +38,9 @@ final class SourceLog {
 
   private final String source;
   private final Logger log;
+
+  /** Fires when a problem of the source may have begun. */
+  final Trigger changes = new Trigger();
 
   /** The last problem by subject. */
   @GuardedBy("this")
@@ -94,6 +98,9 @@ final class SourceLog {
     boolean isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
     boolean isKnown = isRemembered && text.equals(problems.put(subject, text));
     log(isRemembered && !isKnown ? Level.WARNING : Level.DEBUG, text);
+    if (!isKnown) {
+      changes.fire();
+    }
     return !isKnown;
   }
 

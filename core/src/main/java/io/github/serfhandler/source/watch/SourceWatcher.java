@@ -266,6 +266,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     failureReason = failure instanceof UnreadableRootException root ? root.reason() : reason;
     state = Sources.FAILING + reason;
     count("failures");
+    log.changes.fire();
     log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; retrying");
   }
 
@@ -378,6 +379,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   private void end(SourceListing listing, Feed feed) throws InterruptedException {
     ignored = feed.ignoredFiles;
+    if (!ignored.describe().isEmpty()) {
+      log.changes.fire();
+    }
     if (listing.complete()) {
       deleteMissing(listing, feed);
       Set<String> names = new HashSet<>(feed.skipped);
@@ -454,6 +458,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
     if (!lost.isEmpty()) {
       lost.forEach(snapshot::retain);
+      log.changes.fire();
       log.log(
           Level.WARNING,
           "%d of %d keys disappeared at once; the nodes keep them. If that is intended, start once with --deletes=all, or use: serf-handler config delete"
@@ -476,6 +481,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
             .filter(key -> !products.contains(key.product()) && feed.ignoredFiles.hasFileOf(key))
             .collect(Collectors.toSet());
     moved.forEach(snapshot::retain);
+    log.changes.fire();
     return moved;
   }
 
@@ -772,6 +778,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /** Returns the problems of the source and its contents. Does not block on disk I/O. */
   List<Problem> problems() {
+    log.changes.track();
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
     List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));
     found.addAll(checkout.problems());

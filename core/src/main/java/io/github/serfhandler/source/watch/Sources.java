@@ -17,6 +17,7 @@ import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.lang.System.Logger;
@@ -75,9 +76,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   /**
    * Products that have keys but have never had a node, each with its {@link NameSuggestions#hint}.
    */
-  private volatile Map<String, String> unknownProducts = Map.of();
+  private final Tracked<Map<String, String>> unknownProducts = new Tracked<>(Map.of());
 
-  private volatile Set<String> products = Set.of();
+  private final Tracked<Set<String>> products = new Tracked<>(Set.of());
   private boolean started;
   private long nextStatus = System.nanoTime();
 
@@ -128,7 +129,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   @Override
   public void passed(PassResult result) {
-    products = result.snapshot().catalog().products();
+    products.set(result.snapshot().catalog().products());
     if (!started) {
       started = true;
       worker.start("publish", this::publish, log);
@@ -154,19 +155,22 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
     watchers.forEach(watcher -> found.addAll(watcher.problems()));
-    watchers.forEach(watcher -> found.addAll(watcher.ignoredFiles(products)));
-    unknownProducts.forEach(
-        (product, hint) -> {
-          // Products without a similar name may get nodes later, or are directories of other
-          // programs.
-          if (!hint.isEmpty()) {
-            found.add(
-                Problem.warning(
-                        ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
-                    .because("a watched source has them, and no node belongs to the product" + hint)
-                    .naming(product));
-          }
-        });
+    watchers.forEach(watcher -> found.addAll(watcher.ignoredFiles(products.get())));
+    unknownProducts
+        .get()
+        .forEach(
+            (product, hint) -> {
+              // Products without a similar name may get nodes later, or are directories of other
+              // programs.
+              if (!hint.isEmpty()) {
+                found.add(
+                    Problem.warning(
+                            ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
+                        .because(
+                            "a watched source has them, and no node belongs to the product" + hint)
+                        .naming(product));
+              }
+            });
     return found;
   }
 
@@ -222,7 +226,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   /** Finds the products for which a source has keys but which have never had a node. */
   private void findUnknownProducts() {
-    Set<String> known = products;
+    Set<String> known = products.get();
     if (known.isEmpty()) {
       return; // This node has not joined the cluster yet.
     }
@@ -233,7 +237,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       if (!seenProducts.contains(product)) {
         String hint = NameSuggestions.hint(product, List.copyOf(known));
         found.put(product, hint);
-        if (!unknownProducts.containsKey(product)) {
+        if (!unknownProducts.get().containsKey(product)) {
           log.log(
               Level.WARNING,
               "no node belongs to the product %s, so no node has its keys%s"
@@ -241,7 +245,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
         }
       }
     }
-    unknownProducts = found;
+    unknownProducts.set(found);
   }
 
   /** Stops the sources within a few seconds and saves their state. */

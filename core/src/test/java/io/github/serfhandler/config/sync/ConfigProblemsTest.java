@@ -15,9 +15,11 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Reactions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -193,5 +195,28 @@ class ConfigProblemsTest {
         .contains("link");
     var unused = node.index.refresh(Set.of());
     assertThat(all()).isEmpty();
+  }
+
+  @Test
+  void wakesItsReaderOnlyForAChange() throws Exception {
+    node.store(PeerNode.update("a", 1, 1));
+    List<Integer> seen = new ArrayList<>();
+    Reactions tasks = new Reactions(() -> 0, () -> {});
+    tasks.add("problems", Duration.ZERO, () -> seen.add(all().size()));
+    tasks.run();
+    refresh();
+    problems.limit(Optional.empty());
+    problems.compared("shop", "");
+    tasks.run();
+    Files.writeString(folder.resolve("shop/a.json"), "{");
+    refresh();
+    tasks.run();
+    node.replica.missed(new Key("shop", "b"), PeerNode.update("b", 1, 1).version(), "timeout");
+    tasks.run();
+    problems.compared("shop", "timeout");
+    tasks.run();
+    problems.limit(Optional.of("nearly full"));
+    tasks.run();
+    assertThat(seen).containsExactly(0, 1, 2, 3, 4);
   }
 }

@@ -9,9 +9,10 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
  * Reports reads of the key-value API while it is disabled, because clients take the response for a
@@ -25,7 +26,7 @@ final class DisabledReads {
   private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final Logger log;
-  private List<String> names = List.of();
+  private final Set<String> names = new HashSet<>();
 
   /** The time of the last report, by whether it was a warning. */
   private final Map<Boolean, Long> reportedAt = new HashMap<>();
@@ -34,12 +35,11 @@ final class DisabledReads {
     this.log = log;
   }
 
-  /** Sets the keys that the API would serve. */
-  synchronized void published(List<Key> keys) {
-    names =
-        keys.stream()
-            .flatMap(key -> Stream.of(key.toString(), KvMapping.ALIAS_FOLDER + key))
-            .toList();
+  /** Records whether the API would serve a key. */
+  synchronized void published(Key key, boolean isServed) {
+    for (String name : List.of(key.toString(), KvMapping.ALIAS_FOLDER + key)) {
+      boolean unused = isServed ? names.add(name) : names.remove(name);
+    }
   }
 
   /** Reports a request for a key, or for all keys that begin with it. */

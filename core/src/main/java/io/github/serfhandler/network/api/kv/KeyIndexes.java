@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
@@ -115,8 +116,22 @@ final class KeyIndexes {
    * failure is logged, and the next call tries again.
    */
   KeyTable update(Map<String, KeyTable.Pair> pairs) {
+    return save(table.with(pairs));
+  }
+
+  /** Like {@link #update(Map)}, but changes only the given names. */
+  KeyTable update(Map<String, KeyTable.Pair> pairs, Set<String> names) {
+    return save(table.with(pairs, names));
+  }
+
+  /** Returns whether the last update was saved. */
+  boolean isSaved() {
+    return hasRows && file.isWritten();
+  }
+
+  private KeyTable save(KeyTable next) {
     KeyTable before = table;
-    table = before.with(pairs);
+    table = next;
     if (!hasRows || table.last() != before.last()) {
       try {
         if (!hasRows

@@ -7,10 +7,12 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.util.Sha256;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -75,12 +77,31 @@ record KeyTable(NavigableMap<String, Row> rows, long floor, long last) {
 
   /** Returns the table in which these names exist. All differences get one new index. */
   KeyTable with(Map<String, Pair> pairs) {
+    Set<String> names = new HashSet<>(rows.keySet());
+    names.addAll(pairs.keySet());
+    return with(pairs, names);
+  }
+
+  /** Like {@link #with(Map)}, but changes only the given names. */
+  KeyTable with(Map<String, Pair> pairs, Set<String> names) {
+    if (names.isEmpty()) {
+      return this;
+    }
     NavigableMap<String, Row> next = new TreeMap<>(rows);
     Row absent = new Row(null, 0, 0, 0, 0);
-    pairs.keySet().forEach(name -> next.putIfAbsent(name, absent));
-    next.replaceAll((name, row) -> row.with(pairs.get(name), last + 1));
-    boolean isChanged = next.values().stream().anyMatch(row -> row.modified > last);
-    long lowest = next.size() - pairs.size() > MAX_DELETED ? dropOldDeletions(next) : floor;
+    boolean isChanged = false;
+    boolean hasDeletion = false;
+    for (String name : names) {
+      if (pairs.containsKey(name) || rows.containsKey(name)) {
+        Row row = rows.getOrDefault(name, absent).with(pairs.get(name), last + 1);
+        next.put(name, row);
+        isChanged |= row.modified > last;
+        hasDeletion |= row.isDeleted();
+      }
+    }
+    boolean isFull =
+        hasDeletion && next.values().stream().filter(Row::isDeleted).count() > MAX_DELETED;
+    long lowest = isFull ? dropOldDeletions(next) : floor;
     return new KeyTable(next, lowest, isChanged ? last + 1 : last);
   }
 

@@ -18,6 +18,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.kv.KeyTable.Pair;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import io.github.serfhandler.util.http.HttpException;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,8 +52,8 @@ import org.jspecify.annotations.Nullable;
  * Each key appears as {@code PRODUCT/KEY} and as {@code config/PRODUCT/KEY}. The {@link PlainPair}s
  * of the node's own products are served too. Thread-safe.
  *
- * <p>A background thread scans for changes every five seconds, and immediately after {@link
- * #changed}. Names and versions are kept in memory; values are read on request. A request that
+ * <p>A background thread updates the names of the keys that the {@link ConfigIndex} reports as
+ * changed. Names and versions are kept in memory; values are read on request. A request that
  * follows a write waits until the table has it; see {@link #current}.
  *
  * <p>Requests without a token see only the products that this node belongs to, because every user
@@ -59,10 +61,13 @@ import org.jspecify.annotations.Nullable;
  * applications get their configuration even if the Serf agent is down when the next process starts.
  */
 public final class KeyView implements AutoCloseable {
-  private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long RETRY_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** The longest time that requests wait for a write to appear in the table. */
   private static final Duration MAX_DELAY = Duration.ofSeconds(5);
+
+  /** Above this number of changes, naming all keys is cheaper than a search for each name. */
+  private static final int MANY_CHANGES = 200;
 
   private static final String OWN_PRODUCTS_FILE = "own-products.json";
   private static final String OWN_PRODUCTS = "products";
@@ -113,7 +118,13 @@ public final class KeyView implements AutoCloseable {
   private List<String> problems = List.of();
 
   /** The API name of each key that holds a plain pair. */
-  private volatile Map<Key, String> plainNames = Map.of();
+  private final Map<Key, String> plainNames = new ConcurrentHashMap<>();
+
+  /** The keys whose change is not in the table yet, and the pairs whose name could not be read. */
+  private final Set<Key> pending = new HashSet<>();
+
+  /** The products that decided the names and the visibility of all keys in the table. */
+  private List<Object> scope = List.of();
 
   /** Whether the initial scan of the files has finished. */
   private volatile boolean isLoaded;
@@ -358,7 +369,7 @@ public final class KeyView implements AutoCloseable {
     return watch.woken.whenComplete((result, error) -> watches.remove(watch));
   }
 
-  /** Triggers an immediate scan for changes. */
+  /** Applies the changes that the index has found. */
   public void changed() {
     worker.signal();
   }
@@ -395,31 +406,41 @@ public final class KeyView implements AutoCloseable {
         shown = store.products();
       } catch (StoreException e) {
         log.log(Level.DEBUG, String.valueOf(e.getMessage()));
-        return REFRESH_NANOS;
+        return RETRY_NANOS;
       }
     }
     Set<String> served = shown;
-    List<Pair> found = new ArrayList<>();
     List<Written> writes = List.copyOf(written);
-    ConfigIndex.Refreshed refreshed = store.readers().read(() -> scan(served, writes, found));
-    logProblems(refreshed.problems());
+    Batch batch = store.readers().read(() -> read(served, writes));
+    logProblems(batch.refreshed.problems());
     if (isEnabled) {
-      updatePairs(found);
+      updatePairs(batch);
       isLoaded = true;
       writes.forEach(written::remove);
       writes.forEach(one -> one.shown.complete(null));
-    } else {
-      disabledReads.published(
-          found.stream().map(Pair::key).filter(key -> isOwn(key.product())).toList());
     }
-
-    listener.accept(index, refreshed);
-    return REFRESH_NANOS;
+    pending.stream().filter(key -> !batch.pairs.containsKey(key)).forEach(plainNames::remove);
+    pending.retainAll(batch.unread);
+    listener.accept(index, batch.refreshed);
+    boolean isComplete =
+        served.equals(products)
+            && pending.isEmpty()
+            && ownProductsFile.isWritten()
+            && (!isEnabled || indexes.isSaved());
+    return isComplete ? Reactions.COMPARISON.toNanos() : RETRY_NANOS;
   }
 
-  /** Refreshes the index, and adds the served keys of the products to {@code found}. */
-  private ConfigIndex.Refreshed scan(Set<String> shown, List<Written> writes, List<Pair> found)
-      throws InterruptedException {
+  /**
+   * The input of one update of the table.
+   *
+   * @param names the names whose meaning may have changed
+   * @param pairs all keys that one of these names can denote
+   * @param unread the plain pairs whose name could not be read
+   */
+  private record Batch(
+      ConfigIndex.Refreshed refreshed, Set<String> names, Map<Key, Pair> pairs, Set<Key> unread) {}
+
+  private Batch read(Set<String> shown, List<Written> writes) throws InterruptedException {
     for (Written one : writes) {
       if (one.key == null) {
         index.invalidate();
@@ -427,19 +448,57 @@ public final class KeyView implements AutoCloseable {
         index.reread(one.key);
       }
     }
-    ConfigIndex.Refreshed refreshed = index.refresh(shown);
-    for (String product : shown) {
-      index
-          .keys(product)
-          .forEach(
-              (name, state) -> {
-                Key key = new Key(product, name);
-                if (isServed(key, state)) {
-                  found.add(new Pair(key, state.shown(), isOwn(product)));
-                }
-              });
+    Batch batch =
+        new Batch(index.refresh(shown), new HashSet<>(), new HashMap<>(), new HashSet<>());
+    batch.refreshed.changes().forEach(change -> pending.add(change.key()));
+    pending.addAll(batch.refreshed.rewritten());
+    List<Object> next = List.of(Optional.ofNullable(ownProducts), defaultProduct);
+    boolean isAll = !next.equals(scope) || pending.size() > MANY_CHANGES;
+    if (isAll) {
+      for (String product : shown) {
+        index.keys(product).keySet().forEach(name -> pending.add(new Key(product, name)));
+      }
+      scope = next;
     }
-    return refreshed;
+    for (Key key : pending) {
+      Optional<Pair> pair = pair(key.product(), key.name());
+      if (!isEnabled) {
+        disabledReads.published(key, pair.isPresent() && pair.get().isOwn());
+        continue;
+      }
+      pair.ifPresent(one -> batch.pairs.put(key, one));
+      String plain = pair.isPresent() ? plainName(pair.get(), batch.unread) : plainNames.get(key);
+      batch.names.add(key.toString());
+      batch.names.add(PREFIX + key);
+      if (plain != null && !plain.isEmpty()) {
+        batch.names.add(plain);
+      }
+    }
+    if (!isAll) {
+      batch.names.forEach(name -> addCandidates(name, batch.pairs));
+    }
+    return batch;
+  }
+
+  /** Adds the keys that compete for a name. */
+  private void addCandidates(String name, Map<Key, Pair> pairs) {
+    for (String product : index.products()) {
+      List<String> keys = new ArrayList<>(List.of(PlainPair.key(product, name).name()));
+      for (String folder : List.of(product + "/", PREFIX + product + "/")) {
+        if (name.startsWith(folder)) {
+          keys.add(name.substring(folder.length()));
+        }
+      }
+      keys.forEach(key -> pair(product, key).ifPresent(one -> pairs.putIfAbsent(one.key(), one)));
+    }
+  }
+
+  /** Returns the current version of a key; empty if the key is not served. */
+  private Optional<Pair> pair(String product, String name) {
+    return Optional.ofNullable(index.keys(product).get(name))
+        .filter(
+            state -> index.products().contains(product) && isServed(new Key(product, name), state))
+        .map(state -> new Pair(new Key(product, name), state.shown(), isOwn(product)));
   }
 
   /**
@@ -454,21 +513,20 @@ public final class KeyView implements AutoCloseable {
     return state.shown().isPresent() ? !state.shown().get().deleted() : store.hasRecord(key);
   }
 
-  private void updatePairs(List<Pair> found) throws InterruptedException {
+  private void updatePairs(Batch batch) throws InterruptedException {
+    List<Pair> found = new ArrayList<>(batch.pairs.values());
     Map<String, Pair> all = new HashMap<>();
-    Map<Key, String> names = new HashMap<>();
     String first = defaultProduct;
     found.sort(
         Comparator.comparing((Pair pair) -> !pair.key().product().equals(first))
             .thenComparing(Pair::key));
     Map<String, Pair> configuration = new HashMap<>();
     for (Pair pair : found) {
-      String name = plainName(pair);
+      String name = plainName(pair, batch.unread);
       if (name.isEmpty()) {
         configuration.put(pair.key().toString(), pair);
         continue;
       }
-      names.put(pair.key(), name);
       if (KvMapping.folderProduct(name, List.of(pair.key().product())).isPresent()) {
         all.put(name, pair);
       } else if (isOwn(pair.key().product())) {
@@ -477,9 +535,12 @@ public final class KeyView implements AutoCloseable {
     }
     all.putAll(configuration);
     configuration.forEach((name, pair) -> all.putIfAbsent(PREFIX + name, pair));
-    plainNames = names;
     KeyTable before = table;
-    table = indexes.update(all);
+    // The first update also deletes the saved names whose keys are gone.
+    table = isLoaded ? indexes.update(all, batch.names) : indexes.update(all);
+    if (table.last() == before.last() || watches.isEmpty()) {
+      return;
+    }
     // Searching only the changes keeps many watches of large prefixes cheap.
     KeyTable changes = table.since(before.last());
     for (Watch watch : watches) {
@@ -493,18 +554,22 @@ public final class KeyView implements AutoCloseable {
   /**
    * Returns the API name of a plain pair; empty for other keys, and while the pair is unreadable.
    */
-  private String plainName(Pair pair) throws InterruptedException {
+  private String plainName(Pair pair, Set<Key> unread) throws InterruptedException {
     String known = plainNames.get(pair.key());
     if (known != null || !PlainPair.isKey(pair.key()) || pair.version().isEmpty()) {
       return known == null ? "" : known;
     }
     try {
-      return store
-          .content(pair.key(), pair.version().get())
-          .flatMap(content -> PlainPair.of(pair.key(), content))
-          .map(PlainPair::name)
-          .orElse("");
+      Optional<JsonObject> content = store.content(pair.key(), pair.version().get());
+      if (content.isEmpty()) {
+        unread.add(pair.key());
+      }
+      Optional<String> name =
+          content.flatMap(found -> PlainPair.of(pair.key(), found)).map(PlainPair::name);
+      name.ifPresent(found -> plainNames.put(pair.key(), found));
+      return name.orElse("");
     } catch (StoreException | UncheckedIOException e) {
+      unread.add(pair.key());
       log.log(Level.DEBUG, String.valueOf(e.getMessage()));
       return "";
     }

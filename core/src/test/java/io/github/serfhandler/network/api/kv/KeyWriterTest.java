@@ -565,4 +565,17 @@ class KeyWriterTest {
     assertThat(send("DELETE", "a?dc=blog", "").statusCode()).isEqualTo(500);
     assertThat(get("a")).isEqualTo("1");
   }
+
+  @Test
+  void showsThePairOfAnotherProductOnlyWhileTheDefaultProductLacksIt() throws Exception {
+    view.products(Set.of("shop", "blog"), List.of("shop", "blog"), Set.of());
+    assertThat(put("flag", "own")).isEqualTo("true");
+    store.apply(
+        Update.of(
+            PlainPair.key("blog", "flag"), 1, new PlainPair("flag", new byte[] {'x'}, 0).content()),
+        "test");
+    assertThat(get("flag")).isEqualTo("own");
+    assertThat(send("DELETE", "flag", "").statusCode()).isEqualTo(200);
+    assertThat(get("flag")).isEqualTo("x");
+  }
 }
