@@ -1,6 +1,7 @@
 package io.github.serfhandler.cluster;
 
 import io.github.serfhandler.cluster.KnownNodes.Known;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -106,7 +108,7 @@ public record Absences(KnownNodes known) {
         one ->
             one.isEphemeral()
                 && !one.isAlive()
-                && one.absentSince() <= before
+                && Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(one.absentSince() - before))
                 && (!one.isOutOfContact()
                     || (countAround(one.absentSince(), permanent) == 0
                         && countAround(one.absentSince(), all) <= maxGroup)));

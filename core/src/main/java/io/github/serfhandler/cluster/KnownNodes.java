@@ -3,10 +3,12 @@ package io.github.serfhandler.cluster;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Reactions;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
@@ -21,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -177,7 +180,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     /** Returns whether the node is not a member and has had enough time to rejoin. */
     private boolean isGone(long now) {
-      return since > 0 && now - since >= JOIN_MILLIS;
+      return since > 0 && Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(since + JOIN_MILLIS - now));
     }
 
     /** Returns this entry updated from the Serf agent's current member list. */
@@ -384,8 +387,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           });
     }
     for (Node node : catalog.nodes()) {
-      if (!Known.of(node, now).hasLeft()) {
-        next.putIfAbsent(node.name(), Known.of(node, now));
+      if (!next.containsKey(node.name()) && !Known.of(node, now).hasLeft()) {
+        next.put(node.name(), Known.of(node, now));
       }
     }
     next.remove(agent);
@@ -417,6 +420,31 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     KnownNodes result =
         isUndecided ? new KnownNodes(self, address, next) : new KnownNodes(agent, here, next);
     return result.equals(this) ? this : result;
+  }
+
+  /**
+   * Returns whether two snapshots agree in everything that {@link #next} reads. They do after most
+   * changes, which concern only services.
+   */
+  public static boolean hasSameMembers(@Nullable Snapshot before, Snapshot after) {
+    if (before == null || !before.self().equals(after.self())) {
+      return false;
+    }
+    List<Node> old = before.catalog().nodes();
+    List<Node> now = after.catalog().nodes();
+    boolean isSame = old.size() == now.size();
+    for (int i = 0; isSame && i < old.size(); i++) {
+      isSame = isSameMember(old.get(i), now.get(i));
+    }
+    return isSame;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
+  private static boolean isSameMember(Node old, Node now) {
+    return old == now
+        || (old.name().equals(now.name())
+            && isRemoved(old) == isRemoved(now)
+            && Known.of(old, 0).equals(Known.of(now, 0)));
   }
 
   /**
@@ -630,7 +658,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * there.
    */
   public Map<String, String> splitOff(long now) {
-    return addresses((name, known) -> known.isGone(now) && known.port.isOpen());
+    return addresses((name, known) -> known.port.isOpen() && known.isGone(now));
   }
 
   /**

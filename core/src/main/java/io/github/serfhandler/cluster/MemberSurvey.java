@@ -61,7 +61,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
 
   /** The store of known nodes that the survey reads and updates. Thread-safe. */
   public interface Memory {
-    /** Returns the known nodes. */
+    /** Returns the known nodes, and makes them an input of the current task. */
     KnownNodes known();
 
     /** Changes the known nodes atomically. */
@@ -86,7 +86,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
   private final Clock clock;
   private final LongSupplier nanoTime;
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final ReactiveWorker worker = new ReactiveWorker();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
   /** The nodes whose requests await a response. */
@@ -140,9 +140,11 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
 
   @Override
   public void read(Snapshot next) {
+    boolean isSame = KnownNodes.hasSameMembers(snapshot, next);
     show(next);
-    if (!memory.known().nodes().isEmpty()) {
-      worker.start("survey", this::step, log);
+    if (!isSame) {
+      worker.start(
+          "survey", () -> memory.known().nodes().isEmpty() ? WorkerThread.NEVER : step(), log);
       worker.signal();
     }
   }

@@ -45,7 +45,8 @@ record ClusterModule(
             Daemon.LOG);
     registry.lifecycle.add(Part.CLUSTER, survey::close);
     registry.listen(Stage.CLUSTER, cluster, survey);
-    registry.housekeeping.add(cluster::writeStatus);
+    registry.inMemory.add("cluster problems", Registry.SPACING, cluster::evaluate);
+    registry.onDisk.add(KnownNodes.FILE, Registry.SPACING, cluster::writeStatus);
   }
 
   private Introduction introduction() {

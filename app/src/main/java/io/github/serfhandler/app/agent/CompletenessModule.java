@@ -28,6 +28,6 @@ record CompletenessModule(Context context, Supplier<Cause> cause) implements Age
     RequiredServices required = new RequiredServices(names);
     registry.listen(Stage.COMPLETENESS, missing, required);
     registry.report("missing records", Duration.ZERO, missing::problems);
-    registry.report(context.timing().restartGrace(), required::problems);
+    registry.report("required services", context.timing().restartGrace(), required::problems);
   }
 }

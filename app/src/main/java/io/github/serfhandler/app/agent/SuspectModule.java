@@ -30,15 +30,15 @@ final class SuspectModule implements AgentModule {
     replica.addListener(suspects);
     queries.register(Queries.SUSPECT, suspects::answer);
     registry.listen(Registry.Stage.CLUSTER, suspects);
-    registry.report(Duration.ZERO, suspects::problems);
-    registry.afterHousekeeping.add(this::update);
+    registry.report("suspect changes", Duration.ZERO, suspects::problems);
+    registry.onDisk.add(SuspectChanges.FILE, Registry.SPACING, this::update);
     registry.lifecycle.add(Lifecycle.Part.CLUSTER, this::update);
   }
 
   private void update() {
     suspects.update(replica.store());
     JsonObject next = suspects.json();
-    if (!next.equals(saved)) {
+    if (!next.equals(saved) || !file.isWritten()) {
       file.write(next.compact() + "\n");
       saved = next;
     }

@@ -320,7 +320,7 @@ public record ConsumerReports(
    * rated again. A problem is kept unchanged if the node's response does not cover the service.
    */
   public List<Problem> mergeProblems(List<Problem> reported) {
-    // This runs every second, and usually all consumers reach everything.
+    // Usually, all consumers reach everything.
     boolean isWell =
         uses.values().stream().flatMap(List::stream).allMatch(ConsumerReport::reachesAll);
     Map<String, List<ConsumerReport>> users = isWell ? Map.of() : byService();

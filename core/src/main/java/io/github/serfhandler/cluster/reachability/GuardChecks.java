@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.Reactions;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collections;
@@ -110,7 +111,7 @@ final class GuardChecks {
   boolean update(Snapshot guarded, List<Loss> losses, Predicate<String> isAllowed, long now) {
     Map<InetSocketAddress, Check> before = checks;
     checks = new HashMap<>();
-    boolean isSuspected = now - suspectedUntil < 0;
+    boolean isSuspected = !Reactions.isDue(suspectedUntil - now);
     if (!isSuspected && guarded.view().retained().isEmpty()) {
       return false;
     }
@@ -166,6 +167,10 @@ final class GuardChecks {
         .node(instance.node())
         .map(node -> node.allowsTcpProbe(instance.source()))
         .orElseGet(instance.source()::allowsTcpProbe);
+  }
+
+  boolean isActive() {
+    return !checks.isEmpty();
   }
 
   /** Returns up to {@code max} endpoints to connect to: oldest result first, then consumed ones. */

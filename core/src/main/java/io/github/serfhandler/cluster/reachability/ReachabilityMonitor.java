@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.cluster.ReactiveWorker;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
 import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
@@ -17,7 +18,8 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.ConnectProbe;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -49,11 +51,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
   /** The connect timeout, which allows for one retransmission of the first packet. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * The interval for polling templates and load balancers, which do not signal changes in what they
-   * use or reach.
-   */
-  private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
+  /** The interval while something fails. */
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   /**
    * Maximum age of a successful connection that is accepted as evidence that an instance is
@@ -64,10 +63,10 @@ public final class ReachabilityMonitor implements AutoCloseable {
   private final ServiceDependencies services = new ServiceDependencies();
   private final LongSupplier nanoTime;
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final ReactiveWorker worker = new ReactiveWorker(Duration.ZERO);
   private volatile Supplier<List<Unreached>> balancers = List::of;
   private volatile Snapshot latest = Snapshot.of(View.EMPTY);
-  private volatile List<ConsumerReport> uses = List.of();
+  private final Tracked<List<ConsumerReport>> uses = new Tracked<>(List.of());
   private volatile Supplier<Set<InetSocketAddress>> failingRequests = Set::of;
   private volatile Set<InetSocketAddress> failing = Set.of();
   private volatile Runnable onResults = () -> {};
@@ -75,6 +74,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
   /** Has its own lock, because the thread that polls the Serf agent must not wait for a query. */
   @GuardedBy("guard")
   private final GuardChecks guard;
+
+  @GuardedBy("guard")
+  private boolean wasMassLoss;
 
   @GuardedBy("this")
   private final ReachabilityTracker reach = new ReachabilityTracker(new Random());
@@ -106,7 +108,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
    * @param named the services that this node depends on; empty to infer them from generated files
    *     and from lookups
    * @param unreached supplies the instances that the load balancers of the generated files cannot
-   *     reach
+   *     reach, and tracks them
    */
   public void configure(
       Optional<List<ServiceName>> named,
@@ -121,7 +123,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
    * Sets the source of the endpoints that this node has ejected, or whose requests mostly fail.
    * They do not count towards the minimum of the zone preference.
    *
-   * @param endpoints polled about every second; must not block
+   * @param endpoints must track its changes, and must not block
    */
   public void watchRequests(Supplier<Set<InetSocketAddress>> endpoints) {
     failingRequests = endpoints;
@@ -153,6 +155,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     if (!preference.services().isEmpty()) {
       worker.start("reach", this::step, log);
     }
+    worker.signal();
   }
 
   private void updateFailing(Set<InetSocketAddress> reported) {
@@ -176,9 +179,11 @@ public final class ReachabilityMonitor implements AutoCloseable {
       Predicate<String> isAllowed) {
     long now = nanoTime.getAsLong();
     synchronized (guard) {
-      if (isMassLoss) {
+      // A sign has lasted until the first snapshot without it.
+      if (isMassLoss || wasMassLoss) {
         guard.suspect(now);
       }
+      wasMassLoss = isMassLoss;
       if (guard.update(guarded, losses, isAllowed, now)) {
         worker.start("reach", this::step, log);
         worker.signal();
@@ -197,7 +202,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   /** Records that a program has looked up an existing service, such as {@code shop/web}. Fast. */
   public void recordLookup(String service) {
     if (services.recordLookup(service)
-        && uses.stream().noneMatch(use -> use.service().equals(service))) {
+        && uses().stream().noneMatch(use -> use.service().equals(service))) {
       wake();
     }
   }
@@ -244,7 +249,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
       consumed = used.keySet();
     }
     List<InetSocketAddress> forGuard;
+    boolean isGuarding;
     synchronized (guard) {
+      isGuarding = guard.isActive();
       forGuard = mayConnect ? guard.due(GUARD_AT_ONCE, consumed, begin) : List.of();
     }
     Map<InetSocketAddress, InetSocketAddress> due = new HashMap<>();
@@ -260,6 +267,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
     }
     long now = nanoTime.getAsLong();
     long wait;
+    boolean hasZones;
+    List<ConsumerReport> reports;
     synchronized (this) {
       for (Target one : targets) {
         String error = failures.getOrDefault(one.instance().endpoint(), "");
@@ -267,12 +276,17 @@ public final class ReachabilityMonitor implements AutoCloseable {
         reach.recordResult(
             one, isRefused ? Reason.of(Reason.Code.REFUSED) : Reason.other(error), begin);
       }
-      uses = List.copyOf(reach.uses(now));
+      reports = List.copyOf(reach.uses(now));
+      uses.set(reports);
+      hasZones = !zones.services().isEmpty();
       wait = Math.max(forGuard.isEmpty() ? reach.remaining(now) : 0, nextConnection - now);
     }
-    updateFailing(failingRequests.get());
-    logChanges();
-    return Math.max(0, Math.min(wait, POLL_NANOS));
+    updateFailing(hasZones ? failingRequests.get() : Set.of());
+    logChanges(reports);
+    if (isGuarding || !failing.isEmpty() || reports.stream().anyMatch(ConsumerReport::isInDoubt)) {
+      Reactions.pollIn(POLL_INTERVAL);
+    }
+    return Math.max(0, wait);
   }
 
   /** Records the guard's connections, and returns whether its results have changed. */
@@ -285,15 +299,15 @@ public final class ReachabilityMonitor implements AutoCloseable {
     }
   }
 
-  private void logChanges() {
+  private void logChanges(List<ConsumerReport> reports) {
     Map<String, String> found = new HashMap<>();
-    for (Problem problem : problems()) {
+    for (Problem problem : problems(reports)) {
       found.put(problem.about(), problem.text());
       if (!problem.text().equals(logged.get(problem.about()))) {
         log.log(Level.WARNING, problem.toString());
       }
     }
-    for (ConsumerReport use : uses) {
+    for (ConsumerReport use : reports) {
       if (use.reached() > 0 && use.reachesAll() && logged.containsKey(use.service())) {
         log.log(Level.INFO, "this node reaches all instances of " + use.service() + " again");
       }
@@ -303,7 +317,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
 
   /** Returns this node's report for each service that it consumes. */
   public List<ConsumerReport> uses() {
-    return uses;
+    return uses.get();
   }
 
   /**
@@ -311,7 +325,11 @@ public final class ReachabilityMonitor implements AutoCloseable {
    * dependencies are excluded.
    */
   public List<Problem> problems() {
-    return uses.stream()
+    return problems(uses());
+  }
+
+  private static List<Problem> problems(List<ConsumerReport> reports) {
+    return reports.stream()
         .filter(use -> !use.reachesAll() && !use.isInferred())
         .map(use -> use.problem(List.of()))
         .toList();
@@ -349,7 +367,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       isConnecting = reach.scheduleRechecks(query.asker(), query.proof().get().toNanos(), now);
       worker.signal();
     }
-    return ConsumerReports.answer(uses, query.first(), isConnecting);
+    return ConsumerReports.answer(uses(), query.first(), isConnecting);
   }
 
   /**
@@ -368,7 +386,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       return doubts.get(0).reason();
     }
     // Failures that only a load balancer detects, from the responses to its health checks.
-    return uses.stream()
+    return uses().stream()
         .filter(use -> !use.isInferred() && use.unreached().containsKey(query.node()))
         .filter(use -> query.isAbout(use.service()))
         .map(

@@ -7,6 +7,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.Collection;
 import java.util.List;
@@ -24,7 +25,7 @@ import java.util.TreeSet;
  */
 public final class RequiredServices implements SnapshotListener {
   private final SortedSet<ServiceName> required;
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
   /** Creates a tracker that reports nothing before the first discovery pass. */
   public RequiredServices(Collection<ServiceName> required) {
@@ -36,20 +37,20 @@ public final class RequiredServices implements SnapshotListener {
     List<ServiceName> empty =
         required.stream().filter(name -> hasNoInstance(snapshot.view(), name)).toList();
     if (empty.isEmpty()) {
-      problems = List.of();
+      problems.set(List.of());
       return;
     }
     View all = snapshot.withFailed();
-    problems =
+    problems.set(
         empty.stream()
             .filter(name -> hasNoInstance(all, name))
             .map(name -> problem(name, snapshot))
-            .toList();
+            .toList());
   }
 
   /** Returns one critical problem for each required service without an instance. */
   public List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   private static boolean hasNoInstance(View view, ServiceName name) {

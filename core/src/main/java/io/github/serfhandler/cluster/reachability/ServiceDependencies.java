@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.reachability;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -78,7 +79,7 @@ final class ServiceDependencies {
       recent.remove(service);
       askedAt.put(service, now);
     }
-    askedAt.values().removeIf(time -> now - time > ASKED_NANOS);
+    askedAt.values().removeIf(time -> Reactions.isDue(time + ASKED_NANOS + 1 - now));
     Settings present = settings;
     SortedMap<String, Dependency> used = new TreeMap<>();
     view.products()

@@ -8,6 +8,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -91,7 +93,11 @@ public final class AbsentNodes {
    */
   static List<Problem> ofDrained(Catalog catalog, Set<String> drained, KnownNodes known, long now) {
     Set<String> recent = new TreeSet<>(drained);
-    recent.removeIf(name -> known.failedFor(name, now).compareTo(MAX_REBOOT) > 0);
+    recent.removeIf(
+        name ->
+            Reactions.isDue(
+                TimeUnit.NANOSECONDS.convert(
+                    MAX_REBOOT.minus(known.failedFor(name, now)).plusMillis(1))));
     Set<String> overdue = new TreeSet<>(drained);
     overdue.removeAll(recent);
     List<Problem> problems = new ArrayList<>(note(recent));

@@ -32,6 +32,9 @@ import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.replication.RecordExchange;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
@@ -103,10 +106,21 @@ public final class ClusterMonitor
   private final GossipBudget budget;
   private final WorkerThread worker = WorkerThread.shared();
 
+  private final Tracked<List<Problem>> clusterProblems = new Tracked<>(List.of());
+  private final Tracked<Map<String, Long>> foundElsewhere = new Tracked<>(Map.of());
+
+  /** Tracked separately, because each change causes another snapshot. */
+  private final Tracked<Set<String>> withoutRecords = new Tracked<>(Set.of());
+
+  private final Trigger newNodes = new Trigger();
+
+  /** Fires when the snapshot or the valid responses change. */
+  private final Trigger newStatus = new Trigger();
+
   // Confined to the thread that writes the files.
   private @Nullable StateFile file;
   private KnownNodes written = KnownNodes.NONE;
-  private long writtenAt;
+  private long nextWrite;
 
   private volatile boolean mayHaveRestarted = true;
 
@@ -189,7 +203,6 @@ public final class ClusterMonitor
   @GuardedBy("this")
   private long statusAt;
 
-  @GuardedBy("this")
   private final ProblemAssembly assembly;
 
   /**
@@ -219,9 +232,10 @@ public final class ClusterMonitor
     this.budget = budget;
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
+    this.nextWrite = askedAt;
     this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, nanoTime);
-    problems.others("cluster", this::clusterProblems);
-    problems.foundElsewhere(this::foundElsewhere);
+    problems.others("cluster", clusterProblems::get);
+    problems.foundElsewhere(foundElsewhere::get);
     DiskAccess.forbidUnder(this);
   }
 
@@ -258,7 +272,9 @@ public final class ClusterMonitor
    * products that their nodes have recently reported.
    */
   public synchronized List<RolloutProgress> rollouts(List<RolloutProgress> own) {
-    if (nanoTime.getAsLong() - statusAt > ROLLOUT_NANOS) {
+    newStatus.track();
+    if (status.rollouts().isEmpty()
+        || Reactions.isDue(statusAt + ROLLOUT_NANOS - nanoTime.getAsLong())) {
       return own;
     }
     Set<String> products = new HashSet<>(snapshot.subscription().products());
@@ -272,6 +288,7 @@ public final class ClusterMonitor
 
   @GuardedBy("this")
   private ConsumerReports presentUses() {
+    newStatus.track();
     return (isValid() ? uses : ConsumerReports.NONE)
         .with(snapshot.self(), reach.uses(), snapshot.catalog());
   }
@@ -288,7 +305,7 @@ public final class ClusterMonitor
     KnownNodes saved =
         known.equals(KnownNodes.NONE) ? next.read(KnownNodes.NONE, KnownNodes::parse) : null;
     synchronized (this) {
-      known = saved == null ? known : saved;
+      setKnown(saved == null ? known : saved);
       written = known;
     }
   }
@@ -307,24 +324,50 @@ public final class ClusterMonitor
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public void read(Snapshot next) {
     synchronized (this) {
       forgetSilenceOfChangedNodes(next.catalog());
+      Snapshot before = snapshot;
       snapshot = next;
       isNew |=
           !known.self().equals(snapshot.self())
               || snapshot.node(snapshot.self()).filter(KnownNodes::isRemoved).isPresent();
-      known = known.next(snapshot.self(), snapshot.catalog(), mayHaveRestarted, clock.millis());
-      known = early.isEmpty() ? known : known.withReleases(early);
+      // Missing nodes expire after a week, for which the periodic comparison is prompt enough.
+      if (mayHaveRestarted
+          || !KnownNodes.hasSameMembers(before, next)
+          || (next == before && !known.isComplete())) {
+        setKnown(known.next(next.self(), next.catalog(), mayHaveRestarted, clock.millis()));
+        scheduleIntroduction();
+      }
+      setKnown(early.isEmpty() ? known : known.withReleases(early));
       early.clear();
-      if (due == null && !isAsking && needsIntroduction()) {
-        due = askedAt + PAUSE_NANOS;
-        worker.signal();
+      if (next != before) {
+        newStatus.fire();
       }
       worker.start("cluster-status", this::ask, log);
     }
     reach.read(next);
     mayHaveRestarted = false;
+  }
+
+  @GuardedBy("this")
+  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
+  private void setKnown(KnownNodes next) {
+    if (next != known) {
+      known = next;
+      withoutRecords.set(next.running(Release.WITHOUT_RECORDS));
+      newNodes.fire();
+      scheduleIntroduction();
+    }
+  }
+
+  @GuardedBy("this")
+  private void scheduleIntroduction() {
+    if (due == null && !isAsking && needsIntroduction()) {
+      due = askedAt + PAUSE_NANOS;
+      worker.signal();
+    }
   }
 
   @GuardedBy("this")
@@ -342,18 +385,23 @@ public final class ClusterMonitor
   }
 
   @GuardedBy("this")
+  @SuppressWarnings("ReferenceEquality") // An unchanged status is the same object.
   private void forgetSilence(String node) {
+    ClusterStatus before = status;
     status = status.withoutSilenceOf(node);
     changed.add(node);
+    if (status != before) {
+      newStatus.fire();
+    }
   }
 
   /**
    * Saves the known nodes if they have changed, at most once every two to ten seconds, depending on
    * their number. Must be called by the thread that writes the files.
    */
+  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
   public void writeStatus() {
-    if (nanoTime.getAsLong() - writtenAt
-        > WRITE_NANOS * Math.min(5, 1 + written.nodes().size() / 20)) {
+    if (known() != written && Reactions.isDue(nextWrite - nanoTime.getAsLong())) {
       write();
     }
   }
@@ -363,24 +411,25 @@ public final class ClusterMonitor
     KnownNodes latest = known();
     if (file != null && latest != written) {
       file.write(latest.json().compact() + "\n");
-      written = latest;
-      writtenAt = nanoTime.getAsLong();
+      written = file.isWritten() ? latest : written;
+      nextWrite = nanoTime.getAsLong() + WRITE_NANOS * Math.min(5, 1 + latest.nodes().size() / 20);
     }
   }
 
   @Override
   public KnownNodes known() {
+    newNodes.track();
     return known;
   }
 
   @Override
   public synchronized void update(UnaryOperator<KnownNodes> change) {
-    known = change.apply(known);
+    setKnown(change.apply(known));
   }
 
   @Override
   public Set<String> withoutRecords() {
-    return known().running(Release.WITHOUT_RECORDS);
+    return withoutRecords.get();
   }
 
   @Override
@@ -391,7 +440,7 @@ public final class ClusterMonitor
   private synchronized void heard(String node, Release release) {
     if (known.nodes().containsKey(node)) {
       forgetSilence(node);
-      known = known.release(node) == release ? known : known.withReleases(Map.of(node, release));
+      setKnown(known.release(node) == release ? known : known.withReleases(Map.of(node, release)));
     } else if (early.size() < KnownNodes.MAX_NODES) {
       early.put(node, release);
     }
@@ -399,7 +448,7 @@ public final class ClusterMonitor
 
   /** Forgets a node that has been removed from the cluster. */
   public synchronized void forget(String node) {
-    known = known.without(node);
+    setKnown(known.without(node));
   }
 
   /**
@@ -412,7 +461,11 @@ public final class ClusterMonitor
     List<String> down;
     synchronized (this) {
       long now = nanoTime.getAsLong();
+      boolean wasValid = remainingValidity() > 0;
       requestedAt = now;
+      if (!wasValid) {
+        newStatus.fire();
+      }
       watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
       long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
       if (worker.isStarted() && (due == null || isUrgent || wait < due - now)) {
@@ -507,6 +560,7 @@ public final class ClusterMonitor
         // Keep querying until the problem is resolved.
         due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members());
       }
+      scheduleIntroduction();
     }
     return 0;
   }
@@ -528,15 +582,17 @@ public final class ClusterMonitor
 
   private synchronized void accept(ConsumerReports answers) {
     uses = answers;
+    newStatus.fire();
   }
 
   private synchronized void accept(ClusterStatus answers) {
-    known = answers.update(known);
+    setKnown(answers.update(known));
 
     status = answers;
     found = answers.found();
     changed.forEach(node -> status = status.withoutSilenceOf(node));
     statusAt = askedAt;
+    newStatus.fire();
   }
 
   /** Returns the response to {@link SerfOnlyNodes#QUERY}; empty for no response. */
@@ -550,7 +606,7 @@ public final class ClusterMonitor
     KnownNodes nodes;
     synchronized (this) {
       if (!asker.isEmpty()) {
-        known = known.withHandler(Set.of(asker));
+        setKnown(known.withHandler(Set.of(asker)));
         Release last = known.release(asker);
         heard(asker, last == Release.WITHOUT_RECORDS ? last : Release.UNCONFIRMED);
       }
@@ -584,22 +640,40 @@ public final class ClusterMonitor
         .payload();
   }
 
-  private synchronized List<Problem> clusterProblems() {
-    DownReasons why = reasons.reasons(snapshot.catalog());
-    ClusterStatus valid = isValid() ? status : ClusterStatus.NONE;
-    return assembly.assemble(snapshot, known, why, valid, presentUses(), List.of(), clock.millis());
-  }
-
-  private synchronized Map<String, Long> foundElsewhere() {
-    return isValid() ? found : Map.of();
+  /**
+   * Derives the cluster's problems for the {@link ProblemList}. As a task of {@link Reactions}, it
+   * tracks all its inputs and deadlines, so a lasting problem causes no work.
+   */
+  public void evaluate() {
+    Snapshot seen;
+    KnownNodes nodes;
+    ClusterStatus responses;
+    ConsumerReports reports;
+    synchronized (this) {
+      newStatus.track();
+      seen = snapshot;
+      nodes = known();
+      reports = presentUses();
+      responses = isValid() ? status : ClusterStatus.NONE;
+      foundElsewhere.set(isValid() ? found : Map.of());
+    }
+    // The thread that builds the snapshots must not wait for this work.
+    DownReasons why = reasons.reasons(seen.catalog());
+    clusterProblems.set(
+        assembly.assemble(seen, nodes, why, responses, reports, List.of(), clock.millis()));
   }
 
   /** Returns whether the last responses are still valid. */
   @GuardedBy("this")
   private boolean isValid() {
+    return !Reactions.isDue(remainingValidity());
+  }
+
+  @GuardedBy("this")
+  private long remainingValidity() {
     long now = nanoTime.getAsLong();
     long valid = VALID_NANOS + 4 * SHARE_NANOS * members();
-    return requestedAt != null && now - requestedAt <= valid && now - statusAt <= valid;
+    return requestedAt == null ? 0 : valid - Math.max(now - requestedAt, now - statusAt);
   }
 
   /** Stops the threads and saves the known nodes. */

@@ -17,6 +17,7 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Reactions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -233,7 +235,7 @@ public final class ClusterProblems {
       return true;
     }
     long since = evidence.known.since(lost.keySet());
-    if (now - since < KnownNodes.JOIN_MILLIS) {
+    if (!Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(since + KnownNodes.JOIN_MILLIS - now))) {
       problems.add(
           Problem.warning(ProblemCode.NODE_ISOLATED, ALONE)
               .because(

@@ -11,6 +11,7 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Reactions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -93,6 +94,8 @@ final class ForgottenDrains {
 
   private static boolean isOld(Reason reason, long now) {
     Instant since = reason.since();
-    return since != null && since.isBefore(Instant.ofEpochMilli(now).minus(Duration.ofDays(1)));
+    Instant limit = Instant.ofEpochMilli(now - 1).minus(Duration.ofDays(1));
+    return since != null
+        && Reactions.isDue(TimeUnit.NANOSECONDS.convert(Duration.between(limit, since)));
   }
 }

@@ -32,11 +32,12 @@ final class InstanceLoss {
     long nextUnhealthy = Collections.frequency(states, InstanceState.UNHEALTHY);
     retired =
         Math.max(0, retired + Math.min(total - states.size(), Math.max(0, drained - nextDrained)));
-    expected = Math.max(expected, nextUnhealthy > unhealthy ? intact : Math.min(1, intact));
+    expected = Math.max(expected, nextUnhealthy > unhealthy ? intact : 0);
     total = states.size();
     drained = nextDrained;
     unhealthy = nextUnhealthy;
     intact = total - unhealthy - Collections.frequency(states, InstanceState.STARTING);
+    expected = Math.max(expected, Math.min(1, intact));
     if (intact + retired >= expected) {
       since = 0;
     } else if (since == 0) {

@@ -20,10 +20,6 @@ import java.util.function.LongSupplier;
 public final class ProblemAssembly {
   private final ProblemGracePeriod grace;
 
-  // The problems of the member list are cached, because they are expensive with many members.
-  private List<Problem> cached = List.of();
-  private List<?> cacheKey = List.of();
-
   /** The grace period does not apply to the problems that nodes report, which have had theirs. */
   public ProblemAssembly(Duration gracePeriod, LongSupplier nanoTime) {
     grace = new ProblemGracePeriod(gracePeriod, nanoTime);
@@ -42,18 +38,12 @@ public final class ProblemAssembly {
       ConsumerReports uses,
       List<Problem> ownReach,
       long now) {
-    // The time is an input because a drain becomes a problem as it ages.
-    long time = known.isComplete() ? Duration.ofMillis(now).toMinutes() : now;
-    List<?> view = List.of(snapshot.catalog(), snapshot.view().retained(), snapshot.unreachable());
-    List<?> key = List.of(view, reasons, known, status, time);
-    if (!key.equals(cacheKey)) {
-      Evidence evidence = new Evidence(reasons, known, status.isFailedForOthers(snapshot.self()));
-      cached = ClusterProblems.of(snapshot, evidence, now);
-      cacheKey = key;
-    }
+
+    Evidence evidence = new Evidence(reasons, known, status.isFailedForOthers(snapshot.self()));
+
     List<Problem> reported = new ArrayList<>(status.problems(snapshot));
     ownReach.forEach(problem -> reported.add(problem.on(List.of(snapshot.self()))));
-    List<Problem> all = new ArrayList<>(grace.lasting(cached));
+    List<Problem> all = new ArrayList<>(grace.lasting(ClusterProblems.of(snapshot, evidence, now)));
     all.addAll(uses.mergeProblems(reported));
     return all;
   }

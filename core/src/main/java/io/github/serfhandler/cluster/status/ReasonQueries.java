@@ -15,6 +15,7 @@ import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -101,6 +102,7 @@ public final class ReasonQueries implements AutoCloseable {
   private final Supplier<SerfClient> agent;
   private final GossipBudget budget;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final Trigger responses = new Trigger();
   private final System.Logger log;
   private final LongSupplier nanoTime;
   private final WorkerThread worker = WorkerThread.shared();
@@ -142,6 +144,7 @@ public final class ReasonQueries implements AutoCloseable {
 
   /** Returns the known reasons for the services that are down in the given catalog. */
   public synchronized DownReasons reasons(Catalog latest) {
+    responses.track();
     catalog = latest;
     asked.entrySet().removeIf(node -> !node.getValue().down.equals(down(latest, node.getKey())));
     Map<String, Map<String, Reason>> reasons = new HashMap<>();
@@ -244,6 +247,7 @@ public final class ReasonQueries implements AutoCloseable {
       long now = nanoTime.getAsLong();
       nodes.forEach((name, node) -> node.answered(answers.byNode().get(name), now));
     }
+    responses.fire();
     listeners.forEach(Runnable::run);
     return 0; // More nodes may have been queued in the meantime.
   }

@@ -25,6 +25,8 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -40,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Names the configuration change that preceded the failure of a service on this node. Thread-safe.
@@ -82,6 +85,14 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
 
   private final InstantSource clock;
 
+  /** Fires for a new version of a key, and when the local instances or the subscription change. */
+  private final Trigger inputs = new Trigger();
+
+  private final Trigger recorded = new Trigger();
+
+  @GuardedBy("this")
+  private List<?> observed = List.of();
+
   @GuardedBy("this")
   private final Deque<Notification> pending = new ArrayDeque<>();
 
@@ -123,6 +134,11 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
       states.computeIfAbsent(name, any -> new ArrayList<>()).addAll(states(self, one));
     }
     services.forEach((name, loss) -> loss.observe(states.getOrDefault(name, List.of()), now));
+    List<?> next = List.of(states, snapshot.subscription().products());
+    if (!next.equals(observed)) {
+      observed = next;
+      inputs.fire();
+    }
   }
 
   @GuardedBy("this")
@@ -167,14 +183,17 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     if (pending.size() < MAX_CHANGES || changes.stream().anyMatch(one -> one.key().equals(key))) {
       pending.add(new Notification(key, version, clock.millis(), isRenewal));
     }
+    inputs.fire();
   }
 
   /** Reads the history of the keys that have changed since the last call. For one thread only. */
   public void update(ConfigStore store) {
+    inputs.track();
     for (Notification one : takePending()) {
       try {
         boolean isStaged = store.state(one.key).staged().equals(Optional.of(one.version));
         record(one, isStaged, store.history(one.key));
+        recorded.fire();
       } catch (StoreException | RejectedException e) {
         forget(one.key); // The store reports its own faults.
       } catch (InterruptedException e) {
@@ -273,7 +292,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
 
   private synchronized void expire() {
     long now = clock.millis();
-    changes.removeIf(one -> now - one.time() > RETENTION_MILLIS);
+    changes.removeIf(one -> isDue(one.time() + RETENTION_MILLIS + 1 - now));
     changes.subList(Math.min(changes.size(), MAX_CHANGES), changes.size()).clear();
     for (InstanceLoss loss : services.values()) {
       // A loss without a suspect becomes the baseline, so that it does not hide a later one.
@@ -283,6 +302,10 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
       }
     }
     services.values().removeIf(InstanceLoss::isUnused);
+  }
+
+  private static boolean isDue(long remainingMillis) {
+    return Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(remainingMillis));
   }
 
   @GuardedBy("this")
@@ -298,11 +321,14 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
 
   /** Returns a note for each local service that has lost instances after a change. */
   public synchronized List<Problem> problems() {
+    inputs.track();
+    recorded.track();
     List<Problem> problems = new ArrayList<>();
     for (Map.Entry<String, InstanceLoss> service : services.entrySet()) {
       long since = service.getValue().since();
       if (since > 0
-          && (service.getValue().hasUnhealthy() || clock.millis() - since >= RESTART_MILLIS)) {
+          && (service.getValue().hasUnhealthy()
+              || isDue(since + RESTART_MILLIS - clock.millis()))) {
         explain(service.getKey(), since, subscribed.keySet()).ifPresent(problems::add);
       }
     }

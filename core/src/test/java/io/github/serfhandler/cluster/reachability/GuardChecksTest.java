@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.testing.Sites;
 import io.github.serfhandler.util.ConnectProbe;
 import java.net.InetSocketAddress;
@@ -145,5 +146,16 @@ class GuardChecksTest {
 
     assertThat(after(0, "a1 b1:retained")).isEqualTo("a1");
     assertThat(after(1, "a1 b1:retained")).isEqualTo("a1 b1");
+  }
+
+  @Test
+  void aSuspicionEndsAtItsDeadline() {
+    checks.suspect(0);
+    now = Duration.ofSeconds(28).toNanos();
+    ObservedTask<Boolean> isActive =
+        new ObservedTask<>(() -> checks.update(Sites.of("a1 a2"), List.of(), any -> true, now));
+    assertThat(isActive.get()).isTrue();
+    now += ROUND;
+    assertThat(isActive.after(Duration.ofNanos(ROUND))).isFalse();
   }
 }

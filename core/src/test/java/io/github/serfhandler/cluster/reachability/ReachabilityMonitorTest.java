@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.testing.Sites;
+import io.github.serfhandler.util.Tracked;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Set;
@@ -31,7 +32,16 @@ class ReachabilityMonitorTest {
   @Test
   void failingRequestsCauseANewSnapshot() {
     monitor.attach(Reachability.NONE, ALL, refreshes::incrementAndGet);
-    monitor.watchRequests(() -> FAILING);
+    Tracked<Set<InetSocketAddress>> requests = new Tracked<>(Set.of());
+    AtomicInteger reads = new AtomicInteger();
+    monitor.watchRequests(
+        () -> {
+          Set<InetSocketAddress> read = requests.get();
+          reads.incrementAndGet();
+          return read;
+        });
+    await().until(() -> reads.get() > 0);
+    requests.set(FAILING);
     await().until(() -> refreshes.get() == 1);
     assertThat(monitor.failing()).isEqualTo(FAILING);
   }

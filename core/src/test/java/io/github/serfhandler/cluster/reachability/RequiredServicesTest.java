@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
@@ -22,6 +23,7 @@ class RequiredServicesTest {
   private final RequiredServices required =
       new RequiredServices(List.of(new ServiceName("shop", "web"), new ServiceName("shop", "web")));
 
+  private final ObservedTask<List<Problem>> shown = new ObservedTask<>(required::problems);
   private String subscribed = "shop";
 
   /** Returns the problems of lb1 while the only other member has this status and these tags. */
@@ -31,7 +33,7 @@ class RequiredServicesTest {
     Snapshot snapshot =
         new Snapshot("lb1", catalog, catalog.view(subscription), Map.of(), Map.of(), subscription);
     required.read(snapshot);
-    return required.problems();
+    return shown.get();
   }
 
   @Test

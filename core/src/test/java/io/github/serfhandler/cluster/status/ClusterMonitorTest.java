@@ -21,6 +21,7 @@ import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfProtocolException;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.config.Key;
@@ -43,6 +44,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -94,6 +96,27 @@ class ClusterMonitorTest {
   private final AtomicInteger handled = new AtomicInteger();
 
   private int questions;
+
+  private final ObservedTask<List<Problem>> evaluation =
+      new ObservedTask<>(
+          () -> {
+            watch.evaluate();
+            return List.of();
+          });
+
+  /** Returns the problems, of which the cluster's are evaluated only for events and deadlines. */
+  private synchronized List<Problem> shown() {
+    evaluation.get();
+    return problems.evaluate("web1");
+  }
+
+  private List<Problem> shownAfter(long millis) {
+    Duration time = Duration.ofMillis(millis);
+    nanos.addAndGet(time.toNanos());
+    clock.advance(time);
+    evaluation.after(time);
+    return shown();
+  }
 
   @BeforeEach
   void start() {
@@ -181,7 +204,7 @@ class ClusterMonitorTest {
     await()
         .untilAsserted(
             () ->
-                assertThat(problems.evaluate("web1"))
+                assertThat(shown())
                     .singleElement()
                     .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, node)));
   }
@@ -196,17 +219,17 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(5), 4);
     // This further round ensures that the earlier responses have arrived.
     look(Duration.ofSeconds(5), 1);
-    assertThat(problems.evaluate("web1")).isEmpty();
+    assertThat(shown()).isEmpty();
     missed.set(8);
     look(Duration.ofSeconds(5), 4);
     awaitSilenceOf("web3");
     // This is the first query that web3 sends after a restart.
     assertThat(watch.answer("web3")).isNotEmpty();
-    assertThat(problems.evaluate("web1")).isEmpty();
+    assertThat(shown()).isEmpty();
     look(Duration.ofSeconds(5), 4);
     awaitSilenceOf("web3");
     look(Duration.ofSeconds(5), 1);
-    await().untilAsserted(() -> assertThat(problems.evaluate("web1")).isEmpty());
+    await().untilAsserted(() -> assertThat(shown()).isEmpty());
   }
 
   @Test
@@ -214,16 +237,16 @@ class ClusterMonitorTest {
     awaitSilenceOfWeb3();
     watch.read(three(node("web1"), web3(FAILED, Map.of())));
     watch.read(THREE);
-    assertThat(problems.evaluate("web1")).isEmpty();
+    assertThat(shown()).isEmpty();
   }
 
   @Test
   void forgetsTheSilenceOfANodeWhoseTagsHaveChanged() {
     awaitSilenceOfWeb3();
     watch.read(THREE);
-    assertThat(problems.evaluate("web1")).hasSize(1);
+    assertThat(shown()).hasSize(1);
     watch.read(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
-    assertThat(problems.evaluate("web1")).isEmpty();
+    assertThat(shown()).isEmpty();
   }
 
   @Test
@@ -239,7 +262,7 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(5), 4);
     // The next query starts only after the result of the previous one has been accepted.
     AtomicReference<List<Problem>> shown = new AtomicReference<>();
-    duringNextQuery.set(() -> shown.set(problems.evaluate("web1")));
+    duringNextQuery.set(() -> shown.set(shown()));
     look(Duration.ofSeconds(5), 1);
     assertThat(shown.get()).isEmpty();
   }
@@ -270,7 +293,7 @@ class ClusterMonitorTest {
   private List<ProblemCode> reportedAfter(SerfException failedPoll) {
     watch.lost(failedPoll, true);
     problems.own("agent", () -> List.of(Problem.critical(SERF_UNAVAILABLE, "unavailable")));
-    assertThat(problems.evaluate("web1")).hasSize(1);
+    assertThat(shown()).hasSize(1);
     return NodeStatus.parse(watch.answer("web2")).problems().stream().map(Problem::code).toList();
   }
 
@@ -298,7 +321,6 @@ class ClusterMonitorTest {
   @Test
   void aNewNodeIntroducesItselfToAnEarlierRelease() {
     watch.heard("web2", /* isCurrent= */ false);
-    watch.read(THREE);
     await().untilAsserted(() -> assertThat(handled).hasValue(1));
     assertThat(agent.requests("query").get(0).field("Payload"))
         .isEqualTo(Payload.ofText("web1").bytes());
@@ -330,5 +352,60 @@ class ClusterMonitorTest {
     assertThat(watch.waitForProgram(2 * minute)).isZero();
     assertThat(watch.waitForProgram(3 * minute)).isEqualTo(minute * 5 / 6);
     assertThat(watch.waitForProgram(3 * minute + 1)).as("a second program").isZero();
+  }
+
+  @Test
+  void aFailedNodeShowsAtItsDeadlineAndThenCausesNoWork() {
+    Snapshot failed =
+        three(node("web1"), new Member("web3", SERF.getInetAddress(), 1, Map.of(), FAILED));
+    watch.heard("web2", /* isCurrent= */ true);
+    watch.read(failed);
+    assertThat(shown()).isEmpty();
+    assertThat(shownAfter(1999)).isEmpty();
+    assertThat(shownAfter(1)).map(Problem::code).containsExactly(ProblemCode.NODE_FAILED);
+    int runs = evaluation.runs();
+    watch.read(failed);
+    watch.heard("web2", /* isCurrent= */ true);
+    assertThat(shownAfter(25_000)).hasSize(1);
+    assertThat(evaluation.runs()).isEqualTo(runs);
+    watch.read(THREE);
+    assertThat(shown()).isEmpty();
+  }
+
+  @Test
+  void responsesExpireAtTheirDeadline() {
+    awaitSilenceOfWeb3();
+    watch.close();
+    nanos.addAndGet(Duration.ofSeconds(131).toNanos());
+    watch.read(three(node("web1")));
+    assertThat(shown()).hasSize(1);
+    assertThat(shownAfter(1000)).isEmpty();
+  }
+
+  @Test
+  void savesOneChangeOfTheNodesAtOnceCombinesABurstAndIgnoresServices() {
+    ObservedTask<KnownNodes> saved =
+        new ObservedTask<>(
+            () -> {
+              watch.writeStatus();
+              return file().read(KnownNodes.NONE, KnownNodes::parse);
+            });
+    assertThat(saved.get().nodes()).hasSize(2);
+    watch.read(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
+    assertThat(saved.runs()).isOne();
+    watch.heard("web2", /* isCurrent= */ true);
+    watch.heard("web3", /* isCurrent= */ true);
+    assertThat(saved.get().running(Release.CURRENT)).isEmpty();
+    nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+    assertThat(saved.after(Duration.ofSeconds(2)).running(Release.CURRENT)).hasSize(2);
+  }
+
+  @Test
+  void onlyAReleaseWithoutRecordsConcernsTheRecordExchange() {
+    ObservedTask<Set<String>> legacy = new ObservedTask<>(watch::withoutRecords);
+    watch.heard("web2", /* isCurrent= */ true);
+    assertThat(legacy.runs()).isOne();
+    watch.update(known -> known.withReleases(Map.of("web3", Release.WITHOUT_RECORDS)));
+    assertThat(legacy.get()).containsExactly("web3");
   }
 }

@@ -33,6 +33,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
@@ -47,6 +48,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -642,5 +644,34 @@ class ClusterProblemsTest {
             snapshot, new ClusterProblems.Evidence(DownReasons.NONE, KnownNodes.NONE, Map.of()), 0);
 
     assertThat(found).map(Problem::code).containsExactly(ProblemCode.SERVICE_DOWN);
+  }
+
+  @Test
+  void problemsThatChangeWithTimeHaveDeadlines() {
+    Catalog all = drained(ALIVE, ALIVE);
+    KnownNodes nodes = KnownNodes.NONE.next("web1", all, false, 1);
+    assertChangesAfter(Duration.ofMinutes(15), drained(FAILED, ALIVE), nodes);
+    assertChangesAfter(
+        Duration.ofDays(1), withReason(all, "drained since 1970-01-01T00:00:01Z"), nodes);
+    assertChangesAfter(Duration.ofSeconds(5), Catalog.of(List.of(node(1, ALIVE))), nodes);
+    assertChangesAfter(
+        Duration.ofSeconds(5),
+        Catalog.of(List.of(node(1, ALIVE), node(2, ALIVE))),
+        nodes.with(Map.of("web3", KnownNodes.Port.OPEN)));
+  }
+
+  private static void assertChangesAfter(Duration time, Catalog catalog, KnownNodes before) {
+    ClusterProblems.Evidence facts =
+        new ClusterProblems.Evidence(
+            DownReasons.NONE, before.next("web1", catalog, true, 1000), Map.of());
+    Snapshot seen = new Snapshot("web1", catalog, View.EMPTY, Map.of());
+    AtomicLong millis = new AtomicLong(1000 + time.toMillis() - 1);
+    ObservedTask<List<Problem>> task =
+        new ObservedTask<>(() -> ClusterProblems.of(seen, facts, millis.get()));
+    List<Problem> early = task.get();
+    millis.addAndGet(2);
+    assertThat(task.after(Duration.ofMillis(2))).isNotEqualTo(early);
+    task.after(Duration.ofSeconds(29));
+    assertThat(task.runs()).isEqualTo(2);
   }
 }

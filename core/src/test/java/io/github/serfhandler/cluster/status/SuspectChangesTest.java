@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.StagedVersion;
@@ -268,5 +269,26 @@ class SuspectChangesTest {
     pass(20);
     list.own("requests", () -> List.of(failing));
     assertThat(list.evaluate("lb")).extracting(Problem::since).containsExactly(5L);
+  }
+
+  @Test
+  void runsOnlyForLocalChangesAndDeadlines() throws InterruptedException {
+    ObservedTask<JsonObject> saved =
+        new ObservedTask<>(
+            () -> {
+              suspects.update(store);
+              return suspects.json();
+            });
+    ObservedTask<List<Problem>> shown = new ObservedTask<>(suspects::problems);
+    see("", UP);
+    assertThat(List.of(saved.runs(), shown.runs())).containsOnly(1);
+    publish(2, "bad");
+    assertThat(saved.get()).isNotEqualTo(JsonObject.EMPTY);
+    see("");
+    assertThat(shown.get()).isEmpty();
+    clock.advance(Duration.ofSeconds(9));
+    assertThat(shown.after(Duration.ofSeconds(9))).hasSize(1);
+    see("", UP);
+    assertThat(shown.get()).isEmpty();
   }
 }
