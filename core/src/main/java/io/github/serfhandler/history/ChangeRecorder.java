@@ -18,6 +18,8 @@ import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Reactions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -29,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -45,6 +48,7 @@ public final class ChangeRecorder {
   /** While the disk hangs, further snapshots are skipped, and the next one shows their result. */
   private static final int MAX_SNAPSHOTS = 32;
 
+  private static final Duration RETRY = Duration.ofSeconds(1);
   private static final int MAX_AT_START = 50;
 
   /** How long after the first snapshot the members and their service records may be incomplete. */
@@ -71,7 +75,8 @@ public final class ChangeRecorder {
   private final Map<String, Long> counts = new HashMap<>();
   private final Map<String, String> lastResults = new HashMap<>();
   private Snapshot last = Snapshot.of(View.EMPTY);
-  private Snapshot offered = last;
+  private long settledAt = Long.MAX_VALUE;
+  private boolean wasSettled;
 
   /** When the first of the snapshots since {@link #last} was skipped; 0 if none was. */
   private long skippedAt;
@@ -81,7 +86,6 @@ public final class ChangeRecorder {
   // Confined to the history's thread.
   private final Map<Key, Version> versions = new HashMap<>();
   private final Set<String> failovers = new HashSet<>();
-  private long settledAt = Long.MAX_VALUE;
 
   public ChangeRecorder(History history) {
     this.history = history;
@@ -93,14 +97,14 @@ public final class ChangeRecorder {
   public void snapshot(Snapshot next) {
     Snapshot before = last;
     long now = history.now();
-    Snapshot previous = offered;
-    offered = next;
-    if (next == previous && waiting.get() > 0) {
+    settledAt = Math.min(settledAt, now + SETTLE_MILLIS);
+    boolean isSettled = Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(settledAt - now));
+    if (next == before && isSettled == wasSettled) {
       return;
     }
     if (waiting.get() >= MAX_SNAPSHOTS) {
       skippedAt = skippedAt == 0 ? now : skippedAt;
-    } else if (history.find(to -> compare(before, next, now, to))) {
+    } else if (history.find(to -> compare(before, next, now, isSettled, to))) {
       if (skippedAt != 0) {
         Change gap =
             Change.of(now, Kind.AGENT, "dropped", "")
@@ -112,16 +116,19 @@ public final class ChangeRecorder {
       }
       waiting.incrementAndGet();
       last = next;
+      wasSettled = isSettled;
+      return;
     }
+    Reactions.pollIn(RETRY);
   }
 
-  private void compare(Snapshot before, Snapshot next, long now, Consumer<Change> to) {
+  private void compare(
+      Snapshot before, Snapshot next, long now, boolean isSettled, Consumer<Change> to) {
     waiting.decrementAndGet();
     List<Change> changes = new ArrayList<>();
     new ClusterChanges(before, next, now, changes::add).describe();
     changes.forEach(one -> history.unconfirmed.remove(one.key()));
-    settledAt = Math.min(settledAt, now + SETTLE_MILLIS);
-    new ClusterChanges(before, next, now, to).describeMissed(history.unconfirmed, now >= settledAt);
+    new ClusterChanges(before, next, now, to).describeMissed(history.unconfirmed, isSettled);
     int max = before.self().isEmpty() ? MAX_AT_START : changes.size();
     changes.stream().limit(max).forEach(to);
     if (changes.size() > max) {

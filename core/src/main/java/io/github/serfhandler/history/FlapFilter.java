@@ -65,16 +65,25 @@ final class FlapFilter {
     }
   }
 
-  /** Passes on the summaries that are due, and returns whether others are waiting. */
-  boolean flush(long now) {
-    for (Series series : all.values()) {
-      if (now - series.lastTime > 3 * series.longestPause
-          || Math.abs(now - series.heldSince) >= PERIOD_MILLIS) {
+  /** Passes on the summaries that are due, and returns the milliseconds until the next one. */
+  long flush(long now) {
+    long wait = Long.MAX_VALUE;
+    for (Iterator<Series> each = all.values().iterator(); each.hasNext(); ) {
+      Series series = each.next();
+      long left =
+          Math.min(
+              3 * series.longestPause + 1 - (now - series.lastTime),
+              PERIOD_MILLIS - Math.abs(now - series.heldSince));
+      if (left <= 0) {
         release(series);
       }
+      if (series.held > 0) {
+        wait = Math.min(wait, left);
+      } else if (Math.abs(now - series.lastTime) >= PERIOD_MILLIS) {
+        each.remove();
+      }
     }
-    all.values().removeIf(one -> one.held == 0 && Math.abs(now - one.lastTime) >= PERIOD_MILLIS);
-    return all.values().stream().anyMatch(series -> series.held > 0);
+    return wait;
   }
 
   private void release(Series series) {

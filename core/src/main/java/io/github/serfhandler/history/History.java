@@ -1,11 +1,14 @@
 package io.github.serfhandler.history;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.github.serfhandler.cluster.ReactiveWorker;
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -31,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  * Records the changes that the daemon sees. Thread-safe.
  *
  * <p>Callers only add to a bounded queue. The task {@code history} describes the changes and writes
- * them, so a slow or full disk delays nothing else. It syncs the file a second later, when a
- * failover is over. Every 10 s it sets the file's time, from which the next daemon learns when this
- * one crashed. It syncs that change too, so that {@code DiskAccess} notices a stalled disk on an
- * idle node.
+ * them, so a slow or full disk delays nothing else. It waits briefly, so that responses leave first
+ * and a burst needs one write. It syncs the file a second later, when a failover is over. Every 10
+ * s it sets the file's time, from which the next daemon learns when this one crashed. It syncs that
+ * change too, so that {@code DiskAccess} notices a stalled disk on an idle node.
  */
 public final class History implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.history");
@@ -61,7 +64,7 @@ public final class History implements AutoCloseable {
   private final AtomicLong dropped = new AtomicLong();
   private volatile @Nullable Path confDir;
   private volatile List<Change> recent = List.of();
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
   private volatile Runnable listener = () -> {};
 
   // Confined to the worker thread.
@@ -74,7 +77,9 @@ public final class History implements AutoCloseable {
   private @Nullable HistoryFiles files;
   private long ranAt;
   private long touchAt;
-  private boolean isDirty;
+
+  /** The {@link System#nanoTime} at which the queued work starts; null if it is not planned. */
+  private @Nullable Long startAt;
 
   public History(InstantSource clock) {
     this.clock = clock;
@@ -105,6 +110,7 @@ public final class History implements AutoCloseable {
   public boolean find(Finder finder) {
     boolean isQueued = confDir != null && finders.offer(finder);
     dropped.addAndGet(isQueued || confDir == null ? 0 : 1);
+    Reactions.resultChanged();
     worker.signal();
     return isQueued;
   }
@@ -143,6 +149,14 @@ public final class History implements AutoCloseable {
   }
 
   private long step() throws InterruptedException {
+    if (!finders.isEmpty()) {
+      startAt = startAt == null ? System.nanoTime() + ReactiveWorker.DELAY.toNanos() : startAt;
+      long wait = startAt - System.nanoTime();
+      if (wait > 0) {
+        return wait;
+      }
+    }
+    startAt = null;
     long now = now();
     if (ranAt > 0 && (now - ranAt > 2 * TOUCH_MILLIS || ranAt - now > SYNC_MILLIS)) {
       String text =
@@ -155,7 +169,7 @@ public final class History implements AutoCloseable {
     for (int count = finders.size(); count > 0; count--) {
       finders.remove().find(change -> flaps.add(change.printable()));
     }
-    boolean isHolding = flaps.flush(now);
+    long nextSummary = flaps.flush(now);
     if (dropped.get() > 0 && unwritten.isEmpty()) {
       String text =
           dropped.getAndSet(0)
@@ -167,7 +181,8 @@ public final class History implements AutoCloseable {
     }
     save(now);
     ranAt = now();
-    return TimeUnit.MILLISECONDS.toNanos(isDirty || isHolding ? SYNC_MILLIS : touchAt - now);
+    return TimeUnit.MILLISECONDS.toNanos(
+        unwritten.isEmpty() ? Math.min(nextSummary, touchAt - now) : SYNC_MILLIS);
   }
 
   private void save(long now) {
@@ -176,16 +191,14 @@ public final class History implements AutoCloseable {
     dropped.addAndGet((long) found.size() - room);
     try {
       if (files != null && !unwritten.isEmpty()) {
-        isDirty = true;
         touchAt = Math.min(touchAt, now + SYNC_MILLIS);
         files.append(unwritten);
       }
       if (files != null && now >= touchAt) {
         touchAt = now + TOUCH_MILLIS;
         files.touch(now);
-        isDirty = false;
       }
-      problems = List.of();
+      problems.set(List.of());
     } catch (IOException e) {
       fail(e);
     }
@@ -212,11 +225,11 @@ public final class History implements AutoCloseable {
   private void fail(IOException cause) {
     String reason =
         cause instanceof AccessDeniedException ? "permission denied" : cause.getMessage();
-    problems =
+    problems.set(
         List.of(
             Problem.warning(ProblemCode.HISTORY_NOT_SAVED, "the history cannot be saved")
                 .because(files + ": " + reason)
-                .fix("free space on that disk, or make the directory writable"));
+                .fix("free space on that disk, or make the directory writable")));
   }
 
   /** Returns the latest changes in the order of their recording, even if they are not saved. */
@@ -230,7 +243,7 @@ public final class History implements AutoCloseable {
   }
 
   public List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   /** Records the stop, and waits a bounded time until everything is saved. */
@@ -238,7 +251,7 @@ public final class History implements AutoCloseable {
   public void close() {
     find(
         unused -> {
-          boolean ignored = flaps.flush(Long.MAX_VALUE);
+          long ignored = flaps.flush(Long.MAX_VALUE);
           found.add(Change.of(now(), Kind.AGENT, STOPPED, "serf-handler stopped"));
           touchAt = 0;
           worker.close();

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The history on disk: numbered files to which the daemon appends lines. When it begins a file, it
@@ -44,6 +45,9 @@ public final class HistoryFiles {
   private final Map<Path, Integer> positions = new HashMap<>();
 
   private final Set<Path> damaged = new TreeSet<>();
+
+  /** The file to which this object has last appended. */
+  private @Nullable Path current;
 
   public HistoryFiles(Path confDir) {
     folder = confDir.resolve(StateFile.FOLDER).resolve("history");
@@ -136,6 +140,9 @@ public final class HistoryFiles {
   }
 
   private Path newest() throws IOException {
+    if (current != null && current.toFile().exists()) {
+      return current;
+    }
     List<Path> files = files();
     return files.isEmpty() ? file(1) : files.get(files.size() - 1);
   }
@@ -151,13 +158,16 @@ public final class HistoryFiles {
 
   /** Appends changes, and removes each from the queue once it is written. */
   void append(Queue<Change> changes) throws IOException {
-    for (Path file = newest(); !append(file, changes); ) {
+    Path file = newest();
+    current = null;
+    while (!append(file, changes)) {
       List<Path> files = files();
       for (Path old : files.subList(0, Math.max(0, files.size() + 1 - MAX_FILES))) {
         Files.delete(old);
       }
       file = file(Long.parseLong(file.getFileName().toString()) + 1);
     }
+    current = file;
   }
 
   /** Returns false if the file is full. */
@@ -184,7 +194,7 @@ public final class HistoryFiles {
     }
   }
 
-  /** Sets {@link #lastSeen}, and makes the appended lines durable if {@code syncs} is set. */
+  /** Sets {@link #lastSeen}, and makes the appended lines durable. */
   @SuppressWarnings("try") // The body does not reference the access.
   void touch(long time) throws IOException {
     Path file = newest();

@@ -37,7 +37,7 @@ public final class MembershipRecorder {
 
   /** Records the differences from the nodes of the last call. */
   @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
-  public void nodes(KnownNodes next) {
+  public synchronized void nodes(KnownNodes next) {
     KnownNodes before = last;
     last = next;
     if (next == before) {

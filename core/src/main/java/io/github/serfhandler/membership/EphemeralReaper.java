@@ -11,6 +11,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.Absences;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.MemberSurvey;
+import io.github.serfhandler.cluster.ReactiveWorker;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
@@ -18,6 +19,7 @@ import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.memberlist.SerfPing;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -35,10 +37,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes the ephemeral nodes that have failed or left some minutes ago. Thread-safe.
  *
- * <p>{@link Absences#expired} decides which nodes are due. Every daemon looks for them at a random
- * moment, and the first one that has a slot in the {@link GossipBudget} removes a node from the
- * whole cluster. Serf cannot undo the removal of a member that is alive for others. The daemon
- * therefore first reads the lists of two other members, and pings the node itself.
+ * <p>{@link Absences#expired} decides which nodes are due. Every daemon then waits for a random
+ * time, and the first one that has a slot in the {@link GossipBudget} removes a node from the whole
+ * cluster. Serf cannot undo the removal of a member that is alive for others. The daemon therefore
+ * first reads the lists of two other members, and pings the node itself.
  */
 public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
   /** How long an ephemeral node is remembered. */
@@ -50,7 +52,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
   /** A removal is one event and one message of Serf. */
   private static final int MESSAGES = 2;
 
-  /** How often a daemon looks for expired nodes within the delay, on average. */
+  /** The ratio of the delay to the average random wait before an attempt. */
   private static final int CHECKS_PER_DELAY = 60;
 
   /** A witness that has just failed explains fewer consecutive failures than this. */
@@ -62,15 +64,19 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
   private final GossipBudget budget;
   private final Duration delay;
   private final Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final boolean remembersEphemeral;
+  private final ReactiveWorker worker = new ReactiveWorker();
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
 
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
   /** The number of consecutive failures. Confined to the worker thread. */
   private int failures;
+
+  /** When the next attempt is due; null if none is planned. Confined to the worker thread. */
+  private @Nullable Long attemptAt;
 
   /** Creates a reaper, whose task starts when an ephemeral node is known. */
   public EphemeralReaper(
@@ -86,6 +92,8 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
     this.budget = budget;
     this.delay = delay;
     this.log = log;
+    this.remembersEphemeral =
+        memory.known().nodes().values().stream().anyMatch(KnownNodes.Known::isEphemeral);
   }
 
   @Override
@@ -95,27 +103,46 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
 
   @Override
   public void read(Snapshot next) {
+    Snapshot before = snapshot;
     snapshot = next;
-    if (!worker.isStarted()
-        && memory.known().nodes().values().stream().anyMatch(KnownNodes.Known::isEphemeral)) {
+    if (before != null
+        && KnownNodes.hasSameMembers(before, next)
+        && before.allZones().retained().equals(next.allZones().retained())) {
+      return;
+    }
+    if (!worker.isStarted() && (remembersEphemeral || hasEphemeralPeer(next))) {
       worker.start("reaper", this::step, log);
     }
+    worker.signal();
+  }
+
+  private static boolean hasEphemeralPeer(Snapshot snapshot) {
+    return snapshot.catalog().nodes().stream()
+        .filter(node -> node.isEphemeral() && !node.name().equals(snapshot.self()))
+        .anyMatch(
+            node -> node.status() == MemberStatus.ALIVE || node.status() == MemberStatus.FAILED);
   }
 
   private long step() throws InterruptedException {
-    long pause = ThreadLocalRandom.current().nextLong(2 * delay.toNanos() / CHECKS_PER_DELAY);
+    Long planned = attemptAt;
+    attemptAt = null;
     Snapshot current = snapshot;
     // Serf's probes are late while it is still detecting a partition.
     if (current == null || budget.hasLateProbes()) {
-      return pause;
+      return WorkerThread.NEVER;
     }
     List<Node> due = expire(current);
     if (due.isEmpty()) {
       clearFailures();
-      return pause;
+      return WorkerThread.NEVER;
     }
-    long wait = budget.tryAcquire(Priority.BACKGROUND, MESSAGES);
+    long wait =
+        planned == null
+            ? 1 + ThreadLocalRandom.current().nextLong(2 * delay.toNanos() / CHECKS_PER_DELAY)
+            : planned - System.nanoTime();
+    wait = wait > 0 ? wait : budget.tryAcquire(Priority.BACKGROUND, MESSAGES);
     if (wait > 0) {
+      attemptAt = System.nanoTime() + wait;
       return wait;
     }
     // The choice is random, so that nodes which act at the same time remove different members.
@@ -131,7 +158,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
     } catch (IOException | SerfException e) {
       failed(node, e);
     }
-    return pause;
+    return 0;
   }
 
   private void failed(Node node, Exception cause) {
@@ -143,17 +170,17 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
                 "check that this node reaches its Serf agent and the members' gossip ports over TCP");
     failures++;
     log.log(failures == LASTING_FAILURES ? Level.WARNING : Level.DEBUG, problem.toString());
-    problems = failures >= LASTING_FAILURES ? List.of(problem) : List.of();
+    problems.set(failures >= LASTING_FAILURES ? List.of(problem) : List.of());
   }
 
   private void clearFailures() {
     failures = 0;
-    problems = List.of();
+    problems.set(List.of());
   }
 
   /** Returns a warning while removals keep failing. Does not block. */
   public List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   /** Forgets the expired nodes that Serf does not list, and returns those that it still lists. */

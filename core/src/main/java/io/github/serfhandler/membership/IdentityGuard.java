@@ -8,6 +8,7 @@ import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Tracked;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Clock;
@@ -62,7 +63,9 @@ public final class IdentityGuard {
   /** Where another machine has the name, although this one is not known to be the clone. */
   private Optional<InetSocketAddress> rival = Optional.empty();
 
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
+
+  private final Tracked<Boolean> hasLostMembers;
 
   public IdentityGuard(StateFile file, Host host, Clock clock) {
     this.file = file;
@@ -71,6 +74,7 @@ public final class IdentityGuard {
     this.identity =
         file.read(Optional.<NodeIdentity>empty(), json -> Optional.of(NodeIdentity.parse(json)))
             .orElse(null);
+    this.hasLostMembers = new Tracked<>(identity != null && !identity.hasJoined());
   }
 
   /**
@@ -143,6 +147,16 @@ public final class IdentityGuard {
     return saved.with(Optional.of(new NodeIdentity.Origin(address, clock.instant(), isConfirmed)));
   }
 
+  /** Returns whether another {@link #review} is needless until the members change. */
+  boolean isSettled(Member self) {
+    NodeIdentity saved = identity;
+    return saved != null
+        && saved.origin().isEmpty()
+        && rival.isEmpty()
+        && saved.name().equals(self.name())
+        && saved.address().equals(NameClaim.gossipPort(self));
+  }
+
   /** Returns this node's last address in the cluster; empty before its first start. */
   Optional<InetSocketAddress> formerAddress() {
     return Optional.ofNullable(identity).map(NodeIdentity::address);
@@ -173,8 +187,9 @@ public final class IdentityGuard {
 
   private void update(NodeIdentity next, Member self) {
     identity = next;
+    hasLostMembers.set(!next.hasJoined());
     file.write(next.json());
-    problems =
+    problems.set(
         next
             .original(self.name())
             .map(
@@ -191,7 +206,7 @@ public final class IdentityGuard {
                                 .fix(
                                     "run on the newer of the two machines: serf-handler join --name NAME")))
             .stream()
-            .toList();
+            .toList());
   }
 
   private static Problem conflict(Member self, InetSocketAddress other) {
@@ -209,12 +224,11 @@ public final class IdentityGuard {
 
   /** Returns the name conflict that keeps this node out of the cluster, if there is one. */
   public List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   /** Returns whether this node belongs to a cluster, but has no record of any other member. */
   public boolean hasLostMembers() {
-    NodeIdentity current = identity;
-    return current != null && !current.hasJoined();
+    return hasLostMembers.get();
   }
 }

@@ -9,14 +9,18 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.sync.PeerPortTag;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.util.Reactions;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 
 /**
  * Deletes, once, the Serf tags of an earlier process that no longer apply: the mark of an
- * uninstalled package, and a peer port that nothing serves. Confined to the thread that polls the
- * Serf agent.
+ * uninstalled package, and a peer port that nothing serves. Confined to the thread that writes the
+ * files.
  */
 public final class LeftoverTags implements SnapshotListener {
+  private static final Duration RETRY = Duration.ofSeconds(3);
+
   private final SerfClient client;
   private final boolean hasPeerPort;
   private final System.Logger log;
@@ -51,6 +55,7 @@ public final class LeftoverTags implements SnapshotListener {
       isDone = true;
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot delete an outdated tag; retrying: " + e.getMessage());
+      Reactions.pollIn(RETRY);
     }
   }
 }

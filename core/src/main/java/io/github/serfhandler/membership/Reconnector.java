@@ -7,6 +7,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ReactiveWorker;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
@@ -61,7 +62,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   private final Optional<Supplier<Keyring>> keyring;
   private final GossipBudget budget;
   private final Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final ReactiveWorker worker = new ReactiveWorker();
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
@@ -69,7 +70,10 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   // Confined to the worker thread.
   private final Map<String, Long> triedAt = new HashMap<>();
   private final Map<String, Long> leavingSince = new HashMap<>();
-  private long due = System.nanoTime();
+  private long earliest = System.nanoTime();
+
+  /** When this daemon has its next round; null if it needs none. */
+  private @Nullable Long due;
 
   /**
    * Creates a reconnector, whose task starts with the first snapshot.
@@ -98,8 +102,9 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
 
   @Override
   public void read(Snapshot next) {
+    boolean isSame = KnownNodes.hasSameMembers(snapshot, next);
     snapshot = next;
-    if (next.catalog().alive() < next.catalog().nodes().size()) {
+    if (!isSame && (worker.isStarted() || next.catalog().alive() < next.catalog().nodes().size())) {
       worker.start("reconnect", this::step, log);
       worker.signal();
     }
@@ -112,16 +117,28 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
     leavingSince.keySet().retainAll(leaving);
     leaving.forEach(name -> leavingSince.putIfAbsent(name, now));
     if (current == null || (current.catalog().failed() == 0 && leaving.isEmpty())) {
+      due = null;
       return WorkerThread.NEVER;
     }
-    if (due - now <= 0) {
-      due = now + INTERVAL_NANOS;
+    if (due != null && due - now <= 0) {
+      due = null;
+      earliest = now + INTERVAL_NANOS;
       triedAt.values().removeIf(time -> now - time > RETRY_NANOS);
-      if (ThreadLocalRandom.current().nextInt(daemons(current)) == 0) {
-        worker.interruptibly(() -> round(now));
-      }
+      worker.interruptibly(() -> round(now));
     }
+    // The trials are independent, so they can be drawn again for the current number of daemons.
+    long firstTrial = due == null ? Math.max(0, earliest - now) : (due - now) % INTERVAL_NANOS;
+    due = now + firstTrial + INTERVAL_NANOS * skippedRounds(daemons(current));
     return Math.max(0, due - System.nanoTime());
+  }
+
+  /** Draws in advance how many rounds this daemon leaves to the others, so that it can sleep. */
+  private static long skippedRounds(int daemons) {
+    long skipped = 0;
+    while (ThreadLocalRandom.current().nextInt(daemons) != 0) {
+      skipped++;
+    }
+    return skipped;
   }
 
   private static List<String> leaving(Snapshot current) {

@@ -7,11 +7,13 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ReactiveWorker;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -66,25 +68,25 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   /** How often a node with a new address asks a member whether it has accepted that address. */
   private static final int MOVE_CHECKS = 10;
 
-  /** The local Serf agent, and the alive members including that agent. */
-  private record View(Member self, List<Member> alive) {}
-
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
   private final Supplier<Keyring> keyring;
   private final Supplier<List<JoinHost>> hosts;
   private final IdentityGuard guard;
   private final Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final ReactiveWorker worker = new ReactiveWorker();
 
   /** Null while the Serf agent is unavailable. */
-  private volatile @Nullable View view;
+  private volatile @Nullable Snapshot snapshot;
 
   // Confined to the worker thread.
   private final Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
   private long due = System.nanoTime();
   private final Backoff lookupBackoff = new Backoff(FIRST_DELAY, MAX_DELAY);
-  private long nextLookup = System.nanoTime() + FIRST_DELAY.toNanos();
+
+  /** Null while no lookup is needed. */
+  private @Nullable Long nextLookup;
+
   private int refusedClaims;
   private int moveChecks;
   private @Nullable InetSocketAddress movedTo;
@@ -114,57 +116,67 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    view = null;
+    snapshot = null;
     worker.signal();
   }
 
   @Override
   public void read(Snapshot next) {
-    List<Member> alive =
-        next.catalog().members().stream()
-            .filter(one -> one.status() == MemberStatus.ALIVE)
-            .toList();
-    view =
-        alive.stream()
-            .filter(one -> one.name().equals(next.self()))
-            .findAny()
-            .map(self -> new View(self, alive))
-            .orElse(null);
-    worker.start("rejoin", this::step, log);
-    worker.signal();
+    boolean isSame = KnownNodes.hasSameMembers(snapshot, next);
+    snapshot = next;
+    if (!isSame) {
+      worker.start("rejoin", this::step, log);
+      worker.signal();
+    }
   }
 
   private long step() throws InterruptedException {
-    View current = view;
-    if (current == null) {
-      return reset(WorkerThread.NEVER);
+    Snapshot current = snapshot;
+    Member self =
+        current == null
+            ? null
+            : current.catalog().node(current.self()).map(Node::member).orElse(null);
+    if (current == null || self == null || self.status() != MemberStatus.ALIVE) {
+      return reset();
     }
-    NameClaim claim = new NameClaim(current.self, keyring.get());
-    boolean isAlone = current.alive.size() == 1;
+    List<Member> alive =
+        current.catalog().members().stream()
+            .filter(one -> one.status() == MemberStatus.ALIVE)
+            .toList();
+    NameClaim claim = new NameClaim(self, keyring.get());
+    boolean isAlone = alive.size() == 1;
     KnownNodes nodes = known.get();
-    InetSocketAddress own = NameClaim.gossipPort(current.self);
+    InetSocketAddress own = NameClaim.gossipPort(self);
     InetSocketAddress former = guard.formerAddress().orElse(own);
     boolean mayJoin = guard.review(claim, !isAlone, !nodes.nodes().isEmpty());
     if (!former.equals(own) && !own.equals(movedTo)) {
       movedTo = own;
       moveChecks = MOVE_CHECKS;
     }
-    if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - System.nanoTime() <= 0) {
-      checkMove(claim, current.alive);
+    // Nothing announces that an original has returned, or that a member has accepted an address.
+    if (!guard.isSettled(self) || (!isAlone && moveChecks > 0)) {
+      Reactions.pollIn(FIRST_DELAY);
     }
-    if (!mayJoin || !needsLookup(nodes, current.alive)) {
+    if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - System.nanoTime() <= 0) {
+      checkMove(claim, alive);
+    }
+    if (!mayJoin || !needsLookup(nodes, alive)) {
       lookupBackoff.reset();
+      nextLookup = null;
+    } else if (nextLookup == null) {
       nextLookup = System.nanoTime() + FIRST_DELAY.toNanos(); // The known addresses come first.
     } else if (nextLookup - System.nanoTime() <= 0) {
-      joinByName(claim, current.alive);
-      nextLookup =
-          System.nanoTime() + lookupBackoff.nextWithJitter().toNanos() * current.alive.size();
+      joinByName(claim, alive);
+      nextLookup = System.nanoTime() + lookupBackoff.nextWithJitter().toNanos() * alive.size();
     }
-    if (!mayJoin || nodes.isComplete()) {
-      return reset(FIRST_DELAY.toNanos());
+    if (nextLookup != null) {
+      Reactions.dueIn(nextLookup - System.nanoTime());
+    }
+    Map<String, InetSocketAddress> missing = new HashMap<>(nodes.addressesToRejoin());
+    if (!mayJoin || missing.isEmpty()) {
+      return reset();
     }
     if (due - System.nanoTime() <= 0) {
-      Map<String, InetSocketAddress> missing = new HashMap<>(nodes.addressesToRejoin());
       // If this node has received another node's address, the two may have swapped addresses.
       missing.replaceAll((name, address) -> address.equals(own) ? former : address);
       missing.values().removeIf(own::equals);
@@ -177,10 +189,10 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       Duration delay =
           isWaiting
               ? FIRST_DELAY
-              : backoff.nextWithJitter().multipliedBy(1 + current.alive.size() / MEMBERS_PER_DELAY);
+              : backoff.nextWithJitter().multipliedBy(1 + alive.size() / MEMBERS_PER_DELAY);
       due = System.nanoTime() + delay.toNanos();
     }
-    return Math.max(0, Math.min(FIRST_DELAY.toNanos(), due - System.nanoTime()));
+    return Math.max(0, due - System.nanoTime());
   }
 
   static boolean needsLookup(KnownNodes known, List<Member> alive) {
@@ -210,11 +222,11 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     boolean unused = joinSome(found, claim);
   }
 
-  private long reset(long delay) {
+  private long reset() {
     backoff.reset();
     refusedClaims = 0;
     due = System.nanoTime();
-    return delay;
+    return WorkerThread.NEVER;
   }
 
   /**

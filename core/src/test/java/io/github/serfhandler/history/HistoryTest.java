@@ -14,6 +14,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -337,14 +339,14 @@ class HistoryTest {
         filter.add(
             Change.of(START + i * 1000L, Kind.HEALTH, i == 6000 ? "db" : "web", "state " + i));
       }
-      boolean unused = filter.flush(START + i * 1000L);
+      long unused = filter.flush(START + i * 1000L);
     }
     assertThat(passed)
         .hasSizeLessThan(160)
         .map(Change::text)
         .contains("state 6000", "state " + 9 * seconds + "; further changes are summarised")
         .anyMatch(text -> text.contains("flapping"));
-    boolean unused = filter.flush(START + 87_001_000);
+    long unused = filter.flush(START + 87_001_000);
     assertThat(passed.get(passed.size() - 1).text()).startsWith("state 86400");
   }
 
@@ -427,5 +429,44 @@ class HistoryTest {
     recorder.problems(List.of(ofWeb(ProblemCode.INSTANCE_OUTLIER, "outlier").at(List.of("a:1"))));
     recorder.problems(List.of(ofWeb(code, "next").at(List.of(instance))));
     assertThat(texts()).containsExactly("outlier", "outlier – " + result, "next");
+  }
+
+  @Test
+  void recordsTheLastSkippedSnapshotWithoutAnotherChange() {
+    CountDownLatch disk = new CountDownLatch(1);
+    history.open(folder);
+    history.find(unused -> disk.await());
+    for (int i = 0; i < 40; i++) {
+      show(member("web1", ALIVE));
+    }
+    Snapshot last =
+        new Snapshot("web2", Catalog.of(List.of(member("web1", FAILED))), View.EMPTY, Map.of());
+    ObservedTask<Snapshot> pass =
+        new ObservedTask<>(
+            () -> {
+              recorder.snapshot(last);
+              return last;
+            });
+    history.add(Kind.FILE, "", "recovered");
+    disk.countDown();
+    await().until(() -> history.recent().size() == 2);
+    pass.after(Duration.ofSeconds(1));
+    pass.after(Duration.ofSeconds(20));
+    assertThat(pass.runs()).isEqualTo(2);
+    assertThat(texts()).anyMatch(text -> text.startsWith("web1 failed"));
+  }
+
+  @Test
+  void aSummaryIsDueAtTheReturnedTime() {
+    List<Change> passed = new ArrayList<>();
+    FlapFilter filter = new FlapFilter(passed::add);
+    for (int i = 0; i < 12; i++) {
+      filter.add(Change.of(START, Kind.HEALTH, "web", "state " + i));
+    }
+    long due = START + filter.flush(START);
+    assertThat(filter.flush(due - 1)).isOne();
+    assertThat(passed).hasSize(10);
+    assertThat(filter.flush(due)).isEqualTo(Long.MAX_VALUE);
+    assertThat(passed).hasSize(11);
   }
 }

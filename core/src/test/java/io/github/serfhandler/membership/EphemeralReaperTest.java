@@ -10,8 +10,10 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.cluster.Absences;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.MemberSurvey;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.Budgets;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -94,5 +97,22 @@ class EphemeralReaperTest implements MemberSurvey.Memory {
   @Override
   public void update(UnaryOperator<KnownNodes> change) {
     known.updateAndGet(change);
+  }
+
+  @Test
+  void aNodeExpiresAtItsDeadline() {
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                member("self", Map.of(), MemberStatus.ALIVE),
+                member("witness", Map.of(), MemberStatus.ALIVE),
+                member("spot", Map.of("ephemeral", "true"), MemberStatus.FAILED)));
+    Absences absences = new Absences(KnownNodes.NONE.next("self", catalog, false, 5000));
+    AtomicLong limit = new AtomicLong();
+    ObservedTask<List<String>> expired =
+        new ObservedTask<>(() -> absences.expired(limit.get(), false));
+    limit.set(5000);
+    assertThat(expired.after(Duration.ofMillis(4999))).isEmpty();
+    assertThat(expired.after(Duration.ofMillis(1))).containsExactly("spot");
   }
 }

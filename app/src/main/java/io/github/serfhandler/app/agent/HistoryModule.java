@@ -13,6 +13,7 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,9 +40,13 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
   public void register(Registry registry) {
     replica.ifPresent(one -> one.addListener(this));
     registry.listen(Stage.METADATA, this);
-    registry.report(context.timing().restartGrace(), history::problems);
-    registry.afterEvaluation.add(this::recordProblems);
-    registry.housekeeping.add(() -> recorder.work(work.files().get(), work.handlers().get()));
+    registry.report("history", context.timing().restartGrace(), history::problems);
+    // These tasks have no spacing, because it would merge entries.
+    registry.inMemory.add("history of problems", Duration.ZERO, this::recordProblems);
+    registry.onDisk.add(
+        "history of reloads",
+        Duration.ZERO,
+        () -> recorder.work(work.files().get(), work.handlers().get()));
   }
 
   private void recordProblems() {

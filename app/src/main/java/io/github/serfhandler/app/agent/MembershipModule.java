@@ -44,18 +44,23 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
     registry.userEvents.add(removals::received);
     MembershipRecorder recorder =
         new MembershipRecorder(context.state().history(), cluster.known());
-    registry.afterEvaluation.add(() -> recorder.nodes(cluster.known()));
+    Runnable recordNodes = () -> recorder.nodes(cluster.known());
+    registry.inMemory.add("history of members", Registry.SPACING, recordNodes);
+    registry.lifecycle.add(Part.CLUSTER, recordNodes::run);
     NamesakeFinder namesakes = namesakeFinder(registry);
     boolean hasPeerPort = sync.filter(running -> !running.tags().isEmpty()).isPresent();
     registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
     Factories.keyringFile(context.settings())
         .ifPresent(
             keyring -> {
-              registry.housekeeping.add(
+              registry.onDisk.add(
+                  "history of keys",
+                  Duration.ZERO,
                   () -> recorder.key(KeyringState.fingerprint(keyring.current().keys().get(0))));
               reapEphemeralNodes(keyring, registry);
-              registry.reportFromDisk(context.timing().retryGrace(), keyring::readProblems);
-              registry.reportFromDisk(Duration.ZERO, keyring::rotationProblems);
+              registry.reportFromDisk(
+                  "keyring", context.timing().retryGrace(), keyring::readProblems);
+              registry.reportFromDisk("key rotation", Duration.ZERO, keyring::rotationProblems);
               sync.ifPresent(peerPort -> admit(keyring, namesakes, recorder, peerPort, registry));
             });
   }
@@ -71,7 +76,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
             log());
     registry.lifecycle.add(Part.CLUSTER, reaper::close);
     registry.listen(Stage.CLUSTER, reaper);
-    registry.report(context.timing().retryGrace(), reaper::problems);
+    registry.report("removals", context.timing().retryGrace(), reaper::problems);
   }
 
   private NamesakeFinder namesakeFinder(Registry registry) {

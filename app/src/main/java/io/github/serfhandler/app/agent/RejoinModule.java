@@ -61,7 +61,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
             context.settings(), context.stateFile(NodeAddress.FILE), this::withdraw, log);
     registry.lifecycle.add(Part.CLUSTER, watch::close);
     registry.listen(Stage.CLUSTER, watch);
-    registry.report(Duration.ZERO, watch::problems);
+    registry.report("address", Duration.ZERO, watch::problems);
     Optional<KeyringFile> keyring = Factories.keyringFile(context.settings());
     keyring.ifPresent(file -> rejoin(file, registry));
     Reconnector reconnector =
@@ -89,8 +89,11 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
             log);
     registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
     registry.listen(Stage.CLUSTER, rejoiner);
-    registry.report(Duration.ZERO, guard::problems);
-    registry.report(Duration.ZERO, () -> guard.hasLostMembers() ? List.of(NO_MEMBERS) : List.of());
+    registry.report("identity", Duration.ZERO, guard::problems);
+    registry.report(
+        "lost members",
+        Duration.ZERO,
+        () -> guard.hasLostMembers() ? List.of(NO_MEMBERS) : List.of());
   }
 
   @Override

@@ -4,7 +4,6 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.setup.NetworkInterfaces.Address;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
@@ -12,6 +11,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -46,7 +46,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   private volatile @Nullable InetAddress address;
 
   private volatile boolean isAlone;
-  private volatile List<Problem> problems = List.of();
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
   // Confined to the worker thread.
   private final Set<InetAddress> secondary;
@@ -78,11 +78,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   @Override
   public void read(Snapshot snapshot) {
     InetAddress next = snapshot.node(snapshot.self()).map(Node::addr).orElse(null);
-    isAlone =
-        snapshot.catalog().members().stream()
-                .filter(one -> one.status() == MemberStatus.ALIVE)
-                .count()
-            < 2;
+    isAlone = snapshot.catalog().alive() < 2;
     if (!Objects.equals(next, address) && next != null && !next.isLoopbackAddress()) {
       address = next;
       worker.start("address", this::step, log);
@@ -93,12 +89,15 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   private long step() {
     InetAddress current = address;
     try {
-      problems =
-          current == null ? List.of() : check(current, NetworkInterfaces.local()).stream().toList();
+      problems.set(
+          current == null
+              ? List.of()
+              : check(current, NetworkInterfaces.local()).stream().toList());
     } catch (IOException e) {
       log.log(Level.DEBUG, "cannot read the network interfaces; retrying: " + e.getMessage());
     }
-    return INTERVAL.toNanos();
+    // Java has no events for network interfaces.
+    return current == null ? WorkerThread.NEVER : INTERVAL.toNanos();
   }
 
   private Optional<Problem> check(InetAddress current, NetworkInterfaces machine) {
@@ -154,7 +153,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
 
   /** Returns the problem while the running Serf agent has an address that the machine has lost. */
   public List<Problem> problems() {
-    return problems;
+    return problems.get();
   }
 
   @Override
