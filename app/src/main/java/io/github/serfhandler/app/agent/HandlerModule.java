@@ -42,13 +42,13 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     registry.lifecycle.add(Part.HANDLERS, handlers::finish, handlers::close);
     registry.listen(Stage.DIAGNOSTICS, this);
     registry.listen(Stage.HANDLERS, handlers);
-    registry.report(context.timing().retryGrace(), handlers::problems);
+    registry.report("handlers", context.timing().retryGrace(), handlers::problems);
     if (context.settings().value(SettingsTable.CONFIG_SYNC)) {
-      registry.report(Duration.ZERO, handlers::configurationProblems);
+      registry.report("configuration handler", Duration.ZERO, handlers::configurationProblems);
     }
     registry.metrics.add(handlers::collect);
-    registry.housekeeping.add(handlers::retryCallbacks);
-    registry.housekeeping.add(handlers::writeStatus);
+    registry.onDisk.add("handler retries", Duration.ZERO, handlers::retryCallbacks);
+    registry.onDisk.add("handler status", Registry.SPACING, handlers::writeStatus);
     registry.onForcedStop.add(() -> handlers.stopAt(System.nanoTime()));
   }
 

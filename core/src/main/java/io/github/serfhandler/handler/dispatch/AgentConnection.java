@@ -18,6 +18,8 @@ import io.github.serfhandler.client.internal.StreamListener;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.replication.DirectMessages;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -260,7 +262,9 @@ public final class AgentConnection implements AutoCloseable {
     private @Nullable EventStream current;
 
     /** Why there is no stream; empty if there is one. */
-    private volatile String problem = "";
+    private final Tracked<String> problem = new Tracked<>("");
+
+    private volatile boolean hasUncheckedClocks;
 
     Reader(AgentHandlers handlers, Duration answerDelay) {
       this.handlers = handlers;
@@ -274,6 +278,9 @@ public final class AgentConnection implements AutoCloseable {
       }
       reading.startInterruptible("handler-events", this::read, log);
       delivering.startInterruptible("handler-delivery", this::deliver, log);
+      if (hasUncheckedClocks) {
+        reading.signal();
+      }
       deliverSoon();
     }
 
@@ -294,7 +301,7 @@ public final class AgentConnection implements AutoCloseable {
 
     /** Returns why the event stream is unavailable; empty if it is open. Thread-safe. */
     String problem() {
-      return problem;
+      return problem.get();
     }
 
     /** Returns whether the event buffer is empty. */
@@ -323,7 +330,7 @@ public final class AgentConnection implements AutoCloseable {
     private long read() {
       try {
         EventStream open = stream();
-        problem = "";
+        problem.set("");
         if (open != current) {
           current = open;
           opened.run();
@@ -343,7 +350,7 @@ public final class AgentConnection implements AutoCloseable {
             reason.equals(lastReason) ? Level.DEBUG : Level.WARNING,
             reason + " (not receiving user events or queries; retrying)");
         lastReason = reason;
-        problem = reason;
+        problem.set(reason);
         return RETRY_NANOS;
       }
     }
@@ -356,7 +363,9 @@ public final class AgentConnection implements AutoCloseable {
         boolean unused = deduplicator.checkClocks();
         nextClockCheck = System.nanoTime() + CLOCK_CHECK_INTERVAL.toNanos();
       }
-      return deduplicator.hasCheckedClocks()
+      hasUncheckedClocks = !deduplicator.hasCheckedClocks();
+      // The clocks of a node that is alone prove nothing, so it waits for the next pass.
+      return !hasUncheckedClocks || handlers.isAlone()
           ? WorkerThread.NEVER
           : Math.max(0, nextClockCheck - System.nanoTime());
     }
@@ -471,27 +480,43 @@ public final class AgentConnection implements AutoCloseable {
   /** Counts events since the start. Thread-safe. */
   static final class EventCounters {
     /** Received user events without duplicates. */
-    final AtomicLong userEvents = new AtomicLong();
+    final Counter userEvents = new Counter();
 
     /** Received queries without duplicates. */
-    final AtomicLong queries = new AtomicLong();
+    final Counter queries = new Counter();
 
     /** User events and queries that were received again and ignored. */
-    final AtomicLong duplicates = new AtomicLong();
+    final Counter duplicates = new Counter();
 
     /** Lost connections and overflows, during which events may have been missed. */
-    final AtomicLong gaps = new AtomicLong();
+    final Counter gaps = new Counter();
 
     /** Events lost by an overflow. */
-    final AtomicLong missed = new AtomicLong();
+    final Counter missed = new Counter();
 
     /** Events of a type unknown to this version. */
-    final AtomicLong unknown = new AtomicLong();
+    final Counter unknown = new Counter();
 
     /** User events and queries that no handler of this node handles. */
-    final AtomicLong notHandled = new AtomicLong();
+    final Counter notHandled = new Counter();
 
     /** User events and queries that arrived when this node had no handler. */
-    final AtomicLong noHandler = new AtomicLong();
+    final Counter noHandler = new Counter();
+  }
+
+  /** A number that only grows, and is an input of the tasks that read it. Thread-safe. */
+  static final class Counter {
+    private final AtomicLong value = new AtomicLong();
+    private final Trigger changes = new Trigger();
+
+    void add(long count) {
+      value.addAndGet(count);
+      changes.fire();
+    }
+
+    long get() {
+      changes.track();
+      return value.get();
+    }
   }
 }

@@ -41,6 +41,8 @@ import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -51,6 +53,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -71,7 +74,11 @@ import org.jspecify.annotations.Nullable;
  * until the files have the changes that this node knew when it arrived.
  */
 public final class AgentHandlers implements SnapshotListener, AutoCloseable {
-  private static final long STATUS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /**
+   * The minimum interval of status files that differ only in calls for member events of built-in
+   * handlers.
+   */
+  private static final long ROUTINE_STATUS_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** The maximum total size of the payloads in all queues. The heap of {@code agent} is 64 MiB. */
   private static final long MAX_BYTES = 8 << 20;
@@ -149,12 +156,18 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private volatile @Nullable Snapshot served;
 
   private final AtomicLong passes = new AtomicLong();
-  private volatile boolean isAgentReachable;
+  private final Tracked<Boolean> isAgentReachable = new Tracked<>(false);
+
+  /** The roles of this node; empty before the first pass. */
+  private final Tracked<Optional<Set<String>>> roles = new Tracked<>(Optional.empty());
 
   /** Whether these handlers are stopping; their successors then make the remaining callbacks. */
   private volatile boolean isFinishing;
 
-  private long nextStatus = System.nanoTime();
+  /** The counters and revisions in the status file; empty if its next change must not wait. */
+  private List<?> savedRevision = List.of();
+
+  private long nextRoutineStatus;
   private boolean closed;
 
   /**
@@ -217,7 +230,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   @Override
   public void passed(PassResult result) {
-    isAgentReachable = true;
+    isAgentReachable.set(true);
     update(result);
     passes.incrementAndGet();
     reader.start();
@@ -247,6 +260,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
         queue.close();
       }
     }
+    roles.set(Optional.of(Set.copyOf(node.self().roles())));
   }
 
   /** Returns the responders to the queries of other nodes. */
@@ -339,7 +353,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     List<HandlerQueue> wanting = wanting(event);
     if (wanting.isEmpty()) {
       boolean none = proxy.handlersFor(self.roles()).isEmpty();
-      (none ? counters.noHandler : counters.notHandled).incrementAndGet();
+      (none ? counters.noHandler : counters.notHandled).add(1);
       String reason = none ? Messages.noHandler(self.roles()) : Messages.NOT_HANDLED;
       log.log(Level.INFO, Messages.of(event) + ": " + reason);
       if (event instanceof QueryEvent query) {
@@ -483,29 +497,30 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     queues.forEach((name, queue) -> queue.collect(name, sink));
   }
 
-  /** Retries the failed configuration callbacks that are due. */
+  /** Retries the failed configuration callbacks that are due, and failed starts of threads. */
   public void retryCallbacks() {
-    queues.values().forEach(this::triggerCallbacks);
+    for (HandlerQueue queue : queues.values()) {
+      queue.retryStart();
+      if (queue.handler() instanceof ConfigCallbacks callbacks && callbacks.isRetryDue()) {
+        triggerCallbacks(queue);
+      }
+    }
   }
 
   /** Returns the problem of a node whose handlers ignore configuration, if any. Thread-safe. */
   public List<Problem> configurationProblems() {
-    // The roles are unknown before the first pass.
-    return node.self().name().isEmpty() ? List.of() : MissingConfigHandler.problems(proxy, node);
+    return roles.get().isEmpty() ? List.of() : MissingConfigHandler.problems(proxy, node);
   }
 
-  /** Writes the status files if something has changed, at most once per second. */
+  /** Writes the status files if something has changed. */
   public void writeStatus() {
-    long now = System.nanoTime();
-    // The roles, and thus the handlers, are unknown before the first pass.
-    if (!node.self().name().isEmpty() && now - nextStatus >= 0) {
-      nextStatus = now + STATUS_INTERVAL_NANOS;
+    if (roles.get().isPresent()) {
       writeFiles(/* last= */ false);
     }
   }
 
   private void writeFiles(boolean last) {
-    statusFile.writeStatus(
+    JsonObject.Builder status =
         JsonObject.builder()
             .put("userEvents", counters.userEvents.get())
             .put("queries", counters.queries.get())
@@ -514,9 +529,25 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
             .put("missed", counters.missed.get())
             .put("unknown", counters.unknown.get())
             .put("notHandled", counters.notHandled.get())
-            .put("noHandler", counters.noHandler.get())
-            .put("handlers", JsonArray.of(statuses().stream().map(HandlerStatus::json).toList())));
-    membersFile.write(known(), last);
+            .put("noHandler", counters.noHandler.get());
+    List<?> revision =
+        List.of(status.build(), queues.values().stream().map(HandlerQueue::revision).toList());
+    if (last
+        || !revision.equals(savedRevision)
+        || Reactions.isDue(nextRoutineStatus - System.nanoTime())) {
+      List<HandlerStatus> all = statuses();
+      String before = statusFile.latest();
+      statusFile.writeStatus(
+          status.put("handlers", JsonArray.of(all.stream().map(HandlerStatus::json).toList())));
+      boolean isIdle = all.stream().allMatch(one -> one.state() == HandlerStatus.State.IDLE);
+      savedRevision = isIdle && statusFile.isWritten() ? revision : List.of();
+      if (!before.equals(statusFile.latest())) {
+        nextRoutineStatus = System.nanoTime() + ROUTINE_STATUS_NANOS;
+      }
+    }
+    if (last || !queues.values().stream().allMatch(HandlerQueue::isBuiltIn)) {
+      membersFile.write(known(), last);
+    }
   }
 
   /**
@@ -547,7 +578,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       found.addAll(own);
     }
     String reason = reader.problem();
-    if (!reason.isEmpty() && isAgentReachable) {
+    if (!reason.isEmpty() && isAgentReachable.get()) {
       found.add(
           Problem.critical(
                   ProblemCode.EVENT_STREAM_DOWN, "user events and queries are not being received")
@@ -558,7 +589,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    isAgentReachable = false;
+    isAgentReachable.set(false);
   }
 
   /** Returns the members last delivered to each handler, keyed by its unique name. */

@@ -30,6 +30,8 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Trigger;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -97,6 +99,9 @@ public final class ConfigCallbacks implements Handler {
   private final String name;
   private final Optional<Duration> timeout;
   private final Callback callback;
+
+  /** Fires when a call fails, or work begins. */
+  private final Trigger changes = new Trigger();
 
   /** Schedules a {@link #TRIGGER}; null outside the daemon. */
   private volatile @Nullable Runnable signal;
@@ -217,12 +222,20 @@ public final class ConfigCallbacks implements Handler {
       busySince = null;
     } else if (busySince == null) {
       busySince = now;
+      changes.fire();
     }
     return isScheduled;
   }
 
+  /** Returns whether a failed call must be retried now. */
+  synchronized boolean isRetryDue() {
+    changes.track();
+    return retryAt != null && Reactions.isDue(retryAt - System.nanoTime());
+  }
+
   /** Returns the problems of a failing or slow callback. */
   synchronized List<Problem> problems(long now) {
+    changes.track();
     List<Problem> found = new ArrayList<>(0);
     if (!failures.isEmpty()) {
       found.add(
@@ -230,7 +243,7 @@ public final class ConfigCallbacks implements Handler {
               .because(failures.values().iterator().next())
               .fix("fix the handler or publish a corrected version; the call is retried"));
     }
-    if (busySince != null && now - busySince > SLOW.toNanos()) {
+    if (busySince != null && Reactions.isDue(busySince + SLOW.toNanos() - now)) {
       found.add(
           Problem.warning(ProblemCode.HANDLER_TOO_SLOW, "the handler " + name + " is too slow")
               .because("it has been behind the configuration for over " + SLOW.toSeconds() + " s"));
@@ -352,6 +365,7 @@ public final class ConfigCallbacks implements Handler {
     if (retryAt == null) {
       retryAt = System.nanoTime() + backoff.next().toNanos();
     }
+    changes.fire();
   }
 
   /** Returns the keys of the products, and those with a cursor, which may have been removed. */

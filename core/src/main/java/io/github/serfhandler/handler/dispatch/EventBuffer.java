@@ -53,9 +53,9 @@ final class EventBuffer {
       }
       count = ++dropped;
     }
-    counters.missed.incrementAndGet();
+    counters.missed.add(1);
     if (count == 1) {
-      counters.gaps.incrementAndGet();
+      counters.gaps.add(1);
       report("the event buffer is full; dropping the " + Messages.of(event) + " and later ones");
     }
   }

@@ -115,7 +115,7 @@ final class EventDeduplicator {
   /** Notes that a stream was opened. If it is not the first one, events may be missing. */
   void opened() {
     if (connection > 0) {
-      counters.gaps.incrementAndGet();
+      counters.gaps.add(1);
       log.log(
           Level.WARNING,
           "the event stream was interrupted and has reconnected; handlers missed any "
@@ -145,7 +145,7 @@ final class EventDeduplicator {
       key = new EventKey(true, query.ltime(), query.name(), query.payload());
     } else {
       if (event instanceof UnknownEvent) {
-        counters.unknown.incrementAndGet();
+        counters.unknown.add(1);
         log.log(Level.DEBUG, "an event of an unknown type: " + event);
       }
       return false;
@@ -153,7 +153,7 @@ final class EventDeduplicator {
     if (seenOnEarlierConnection(key)
         && !(checkClocks() && !isInGossipWindow())
         && seenOnEarlierConnection(key)) {
-      counters.duplicates.incrementAndGet();
+      counters.duplicates.add(1);
       log.log(Level.INFO, Messages.of(event) + " is a duplicate and is ignored");
       return false;
     }
@@ -163,10 +163,10 @@ final class EventDeduplicator {
     hasSeenPeers |= !alone;
     if (key.query()) {
       newestQuery = later(newestQuery, key.ltime());
-      counters.queries.incrementAndGet();
+      counters.queries.add(1);
     } else {
       newestEvent = later(newestEvent, key.ltime());
-      counters.userEvents.incrementAndGet();
+      counters.userEvents.add(1);
     }
     return true;
   }
@@ -176,8 +176,8 @@ final class EventDeduplicator {
       opened();
       return;
     }
-    counters.gaps.incrementAndGet();
-    counters.missed.addAndGet(gap.lost());
+    counters.gaps.add(1);
+    counters.missed.add(gap.lost());
     String summary = "user events and queries arrived too fast and were dropped";
     log.log(
         Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, summary, gap.lost() + " " + summary));

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberEvent;
 import io.github.serfhandler.client.SerfEvent;
+import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.ConsumerHandler;
 import io.github.serfhandler.handler.Handler;
 import io.github.serfhandler.handler.HandlerCall;
@@ -14,6 +15,9 @@ import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.ScriptHandler;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -46,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandlerQueue {
   private static final long KEEP_SECONDS = 10;
+  private static final Duration START_RETRY = Duration.ofSeconds(3);
 
   /** How long a call may run before {@link #delay} reports the handler as busy. */
   private static final Duration BUSY_THRESHOLD = Duration.ofSeconds(1);
@@ -77,6 +82,8 @@ final class HandlerQueue {
 
   private final Handler handler;
   private final Context context;
+  private final Trigger changes = new Trigger();
+  private final Tracked<Boolean> lacksThread = new Tracked<>(false);
 
   /**
    * Runs the handler's thread. One pending task is enough, because {@link #work} drains the whole
@@ -120,6 +127,9 @@ final class HandlerQueue {
   @GuardedBy("this")
   private CallHistory calls = CallHistory.EMPTY;
 
+  @GuardedBy("this")
+  private long revision;
+
   /**
    * Creates a closed queue.
    *
@@ -136,6 +146,28 @@ final class HandlerQueue {
     return handler;
   }
 
+  /** Returns whether the handler is one of the defaults, which ignore the members of an event. */
+  boolean isBuiltIn() {
+    return handler.getClass() == ConsumerHandler.class || handler.getClass() == ConfigHandler.class;
+  }
+
+  /** Counts the changes of the status, except successful member events of a built-in handler. */
+  synchronized long revision() {
+    changes.track();
+    return revision;
+  }
+
+  @GuardedBy("this")
+  private void changed() {
+    changed(/* isRoutine= */ false);
+  }
+
+  @GuardedBy("this")
+  private void changed(boolean isRoutine) {
+    revision += isRoutine ? 0 : 1;
+    changes.fire();
+  }
+
   private Thread newThread(Runnable task) {
     Thread thread = new Thread(null, task, "handler-" + handler.name(), STACK_BYTES);
     thread.setDaemon(true);
@@ -144,12 +176,22 @@ final class HandlerQueue {
     return thread;
   }
 
-  /** Starts the thread unless it is running. If that fails, the next event or pass retries. */
+  /** Starts the thread if the last attempt has failed. */
+  void retryStart() {
+    if (lacksThread.get()) {
+      Reactions.pollIn(START_RETRY);
+      start();
+    }
+  }
+
+  /** Starts the thread unless it is running. */
   private void start() {
     try {
       executor.execute(this::work);
+      lacksThread.set(false);
       // This error also means that the process has reached its thread limit.
     } catch (OutOfMemoryError e) {
+      lacksThread.set(true);
       context.log().log(Level.DEBUG, "", e); // The logger passes it on to status.
       log(Level.ERROR, " cannot be started and will receive its events later: " + e.getMessage());
     }
@@ -180,6 +222,7 @@ final class HandlerQueue {
 
   /** Returns the members as of the handler's last member event; empty if the queue is closed. */
   synchronized Map<String, Member> known() {
+    changes.track();
     return members.known();
   }
 
@@ -189,9 +232,10 @@ final class HandlerQueue {
    */
   void update(Map<String, Member> newest) {
     synchronized (this) {
-      // If work is pending, call start() anyway, because the thread may have failed to start
-      // earlier.
-      if (!members.update(newest) && isIdle()) {
+      if (!isOpen()) {
+        changed();
+      }
+      if (!members.update(newest)) {
         return;
       }
     }
@@ -203,7 +247,10 @@ final class HandlerQueue {
    * are still delivered. When the queue reopens, the handler receives all members as joined.
    */
   synchronized void close() {
-    members.forget();
+    if (isOpen()) {
+      members.forget();
+      changed();
+    }
   }
 
   /** Drops all queued events at shutdown, and returns their number. */
@@ -234,6 +281,7 @@ final class HandlerQueue {
       }
       waiting.add(delivery);
       waitingBytes += delivery.bytes();
+      changed();
     }
     start();
     removed.forEach(one -> one.dropped(handler.name()));
@@ -243,6 +291,7 @@ final class HandlerQueue {
   private Delivery next() {
     Delivery next = waiting.remove();
     waitingBytes -= next.bytes();
+    changed();
     return next;
   }
 
@@ -259,6 +308,7 @@ final class HandlerQueue {
    * Returns the handler's status; empty if the node does not have the role and no call is running.
    */
   synchronized Optional<HandlerStatus> status() {
+    changes.track();
     Call call = current;
     if (!isOpen() && call == null) {
       return Optional.empty();
@@ -423,6 +473,7 @@ final class HandlerQueue {
     }
     synchronized (this) {
       members.delivered(change, failed);
+      changed(isBuiltIn());
       notifyAll();
     }
   }
@@ -433,8 +484,10 @@ final class HandlerQueue {
    */
   private boolean call(SerfEvent event, @Nullable Delivery delivery) {
     Call call = new Call(event);
+    boolean isRoutine = delivery == null && isBuiltIn();
     synchronized (this) {
       current = call;
+      changed(isRoutine);
     }
     Duration timeout = handler.timeout().orElse(context.limits().timeout());
     Future<?> deadline = after(timeout, () -> expire(call, timeout));
@@ -443,6 +496,7 @@ final class HandlerQueue {
     synchronized (this) {
       current = null;
       overflowed &= !waiting.isEmpty();
+      changed(isRoutine && !result.failed() && calls.failedInRow() == 0);
       calls = calls.with(result);
       notifyAll();
     }
@@ -502,6 +556,7 @@ final class HandlerQueue {
       return;
     }
     call.stuck = true;
+    changed();
     notifyAll();
     log(
         Level.ERROR,

@@ -10,11 +10,13 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Reactions;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -27,6 +29,7 @@ import java.util.Map;
  */
 public final class MembersFile {
   public static final String NAME = "members.json";
+  private static final Duration RETRY = Duration.ofSeconds(1);
 
   private final FileStore store;
   private final Path confDir;
@@ -81,12 +84,14 @@ public final class MembersFile {
    */
   void write(Map<String, Map<String, Member>> known, boolean last) {
     long start = System.nanoTime();
-    boolean waits = !last && start - nextWrite < 0;
-    if (waits || known.isEmpty()) { // The map is empty before the first pass.
+    if (known.isEmpty()) { // The map is empty before the first pass.
       return;
     }
     if (known.equals(written)) {
       written = known; // Keeping the same objects makes the next comparison fast.
+      return;
+    }
+    if (!last && !Reactions.isDue(nextWrite - start)) {
       return;
     }
     IdentityHashMap<Map<String, Member>, List<String>> handlers = new IdentityHashMap<>();
@@ -104,10 +109,12 @@ public final class MembersFile {
       Path file = confDir.resolve(StateFile.FOLDER).resolve(NAME);
       String text = Checksum.add(JsonArray.of(states).compact() + "\n");
       store.write(file, text.getBytes(StandardCharsets.UTF_8));
+      Reactions.resultChanged();
       written = known;
       nextWrite = System.nanoTime() + 50 * (System.nanoTime() - start);
     } catch (StoreException e) {
       log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+      Reactions.pollIn(RETRY);
     }
   }
 

@@ -22,6 +22,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
@@ -320,13 +321,19 @@ class AgentHandlersTest {
         queues(
             new SerfHandlerProxy().register("web", handler).register("web", web),
             settings(EVER, 4));
+    ObservedTask<AgentHandlers> retries =
+        new ObservedTask<>(
+            () -> {
+              queues.retryCallbacks();
+              return queues;
+            });
     full.set(true);
     passed(member("self", "role=web"));
     assertThat(web.next()).isEqualTo("join self");
     assertThat(log.lines(ERROR))
         .containsExactly(
             "ERROR first cannot be started and will receive its events later: unable to create native thread");
-    passed(member("self", "role=web"));
+    retries.get();
     assertThat(events.take()).isEqualTo("join");
   }
 
@@ -506,7 +513,7 @@ class AgentHandlersTest {
     }
     assertThat(count("all", "waiting")).isEqualTo(1);
     assertThat(count("all", "dropped")).isZero();
-    assertThat(counters.notHandled).hasValue(40);
+    assertThat(counters.notHandled.get()).isEqualTo(40);
     all.release.countDown();
     assertThat(List.of(all.next(), all.next())).containsExactly("held 1", "note 2");
   }
@@ -622,8 +629,8 @@ class AgentHandlersTest {
             () ->
                 assertThat(log.lines(INFO))
                     .containsExactly("INFO user event dream: event not handled"));
-    assertThat(counters.notHandled).hasValue(1);
-    assertThat(counters.noHandler).hasValue(0);
+    assertThat(counters.notHandled.get()).isEqualTo(1);
+    assertThat(counters.noHandler.get()).isEqualTo(0);
   }
 
   @Test
@@ -633,7 +640,7 @@ class AgentHandlersTest {
     queues = queues(proxy, settings(EVER, 4));
     passed(member("self", "role=cache"));
     event("note", "");
-    assertThat(counters.noHandler).hasValue(1);
+    assertThat(counters.noHandler.get()).isEqualTo(1);
     assertThat(log.lines(INFO)).singleElement().asString().contains("event note", "role cache");
     assertThat(queues.statuses()).isEmpty();
   }
@@ -957,5 +964,42 @@ class AgentHandlersTest {
             "agent service_reach",
             "agent node_handlers",
             "agent {\"failed\":[],\"more\":false}");
+  }
+
+  private ObservedTask<Path> statusFile() {
+    return new ObservedTask<>(
+        () -> {
+          queues.writeStatus();
+          return conf.resolve(".serf-handler/handlers.json");
+        });
+  }
+
+  @Test
+  void savesTheMembersOfAHandlerOnlyAfterAChange() throws InterruptedException {
+    ObservedTask<Path> file = statusFile();
+    begin("");
+    Awaitility.await().until(queues::isIdle);
+    assertThat(file.get().resolveSibling(MembersFile.NAME)).content().contains("self");
+    int runs = file.runs();
+    passed(member("self", "role="));
+    assertThat(file.runs()).isEqualTo(runs);
+  }
+
+  @Test
+  void memberEventsOfTheBuiltInHandlersCauseNoPromptWrite() throws IOException {
+    restart(new ConsumerHandler(), new ConfigHandler());
+    passed(member("self"));
+    Awaitility.await().until(queues::isIdle);
+    ObservedTask<Path> file = statusFile();
+    String first = Files.readString(file.get());
+    passed(member("self"), member("other"));
+    Awaitility.await().until(queues::isIdle);
+    assertThat(file.get()).hasContent(first);
+    Path members = file.get().resolveSibling(MembersFile.NAME);
+    assertThat(members).doesNotExist();
+    counters.gaps.add(1);
+    assertThat(file.get()).content().contains("\"gaps\": 1", "\"handled\": 2");
+    queues.close();
+    assertThat(members).content().contains("other");
   }
 }

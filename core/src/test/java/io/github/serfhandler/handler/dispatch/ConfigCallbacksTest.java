@@ -13,6 +13,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.StagedVersion;
@@ -30,6 +31,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.util.Reactions;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -242,6 +244,10 @@ class ConfigCallbacksTest {
 
   @Test
   void aFailureIsAProblemUntilItsRetrySucceeds() throws InterruptedException {
+    Reactions retries = new Reactions(System::nanoTime, () -> {});
+    retries.add("retries", Duration.ZERO, handlers::retryCallbacks);
+    retries.run();
+    ObservedTask<List<Problem>> shown = new ObservedTask<>(handlers::problems);
     failing.add(1L);
     assertThat(publish(1)).isEqualTo("ok");
     assertCalls(1);
@@ -249,11 +255,12 @@ class ConfigCallbacksTest {
     apply(update(new Key("shop", "other"), 2));
     await().until(() -> calls.contains("other 2 {\"n\":2}") && handlers.isIdle());
     assertThat(problems()).contains(ProblemCode.HANDLER_FAILING);
+    assertThat(shown.get()).hasSize(1);
     failing.clear();
     await()
         .until(
             () -> {
-              handlers.retryCallbacks();
+              retries.run();
               return problems().isEmpty();
             });
   }

@@ -52,7 +52,7 @@ class EventBufferTest {
     for (int ltime = 1; ltime <= 4; ltime++) {
       buffer.add(large(ltime));
     }
-    assertThat(counters.missed).hasValue(3);
+    assertThat(counters.missed.get()).isEqualTo(3);
     assertThat(incidents.all)
         .singleElement()
         .returns(ProblemCode.EVENTS_LOST, Incident::code)
@@ -70,6 +70,6 @@ class EventBufferTest {
       buffer.remove();
       buffer.remove();
     }
-    assertThat(counters.missed).hasValue(0);
+    assertThat(counters.missed.get()).isEqualTo(0);
   }
 }

@@ -93,8 +93,8 @@ class EventDeduplicatorTest {
     accept(user(2));
     accept(query(1, 1));
     assertThat(taken).containsExactly(user(1), user(2), query(1, 1));
-    assertThat(counters.userEvents).hasValue(2);
-    assertThat(counters.queries).hasValue(1);
+    assertThat(counters.userEvents.get()).isEqualTo(2);
+    assertThat(counters.queries.get()).isEqualTo(1);
     assertThat(asked).isZero();
     assertThat(log.lines()).isEmpty();
   }
@@ -119,7 +119,7 @@ class EventDeduplicatorTest {
     }
     accept(RECONNECTED);
     accept(user(1));
-    assertThat(counters.duplicates).hasValue(1);
+    assertThat(counters.duplicates.get()).isEqualTo(1);
   }
 
   @Test
@@ -130,7 +130,7 @@ class EventDeduplicatorTest {
     }
     accept(RECONNECTED);
     accept(query(2, 1));
-    assertThat(counters.duplicates).hasValue(1);
+    assertThat(counters.duplicates.get()).isEqualTo(1);
   }
 
   @Test
@@ -142,8 +142,8 @@ class EventDeduplicatorTest {
     accept(user(2));
     accept(user(3));
     assertThat(taken).containsExactly(user(1), user(2), user(3));
-    assertThat(counters.duplicates).hasValue(2);
-    assertThat(counters.gaps).hasValue(1);
+    assertThat(counters.duplicates.get()).isEqualTo(2);
+    assertThat(counters.gaps.get()).isEqualTo(1);
     assertThat(asked).as("once a connection").isEqualTo(1);
     assertThat(log.lines(WARNING)).hasSize(1);
     assertThat(log.lines(INFO)).hasSize(2);
@@ -161,13 +161,13 @@ class EventDeduplicatorTest {
     accept(user(1));
     accept(query(2, 1));
     assertThat(taken).containsExactly(user(1), query(1, 1), user(1), query(2, 1));
-    assertThat(counters.duplicates).hasValue(0);
+    assertThat(counters.duplicates.get()).isEqualTo(0);
     // From now on events are remembered again.
     accept(RECONNECTED);
     accept(user(1));
     accept(query(3, 1));
     assertThat(taken).hasSize(4);
-    assertThat(counters.duplicates).hasValue(2);
+    assertThat(counters.duplicates.get()).isEqualTo(2);
   }
 
   @Test
@@ -183,7 +183,7 @@ class EventDeduplicatorTest {
     accept(user(2));
     accept(query(2, 1));
     assertThat(taken).hasSize(6);
-    assertThat(counters.duplicates).hasValue(0);
+    assertThat(counters.duplicates.get()).isEqualTo(0);
   }
 
   @Test
@@ -210,7 +210,7 @@ class EventDeduplicatorTest {
     accept(user(1));
     accept(user(2));
     assertThat(taken).containsExactly(user(1), user(2));
-    assertThat(counters.duplicates).hasValue(2);
+    assertThat(counters.duplicates.get()).isEqualTo(2);
   }
 
   @Test
@@ -220,7 +220,7 @@ class EventDeduplicatorTest {
     accept(RECONNECTED);
     accept(user(1));
     assertThat(taken).hasSize(1);
-    assertThat(counters.duplicates).hasValue(1);
+    assertThat(counters.duplicates.get()).isEqualTo(1);
   }
 
   @Test
@@ -231,7 +231,7 @@ class EventDeduplicatorTest {
     accept(RECONNECTED);
     accept(query(2, 1));
     assertThat(taken).hasSize(2);
-    assertThat(counters.duplicates).hasValue(1);
+    assertThat(counters.duplicates.get()).isEqualTo(1);
   }
 
   @Test
@@ -239,22 +239,22 @@ class EventDeduplicatorTest {
     accept(user(1));
     accept(new StreamGap(StreamGap.Reason.OVERFLOW, 7));
     accept(user(9));
-    assertThat(counters.gaps).hasValue(1);
-    assertThat(counters.missed).hasValue(7);
+    assertThat(counters.gaps.get()).isEqualTo(1);
+    assertThat(counters.missed.get()).isEqualTo(7);
     assertThat(log.lines(WARNING)).singleElement().asString().contains("7 user events and queries");
   }
 
   @Test
   void countsAnotherStreamAsAnInterruption() {
     deduplicator.opened();
-    assertThat(counters.gaps).hasValue(1);
+    assertThat(counters.gaps.get()).isEqualTo(1);
     assertThat(log.lines(WARNING)).hasSize(1);
   }
 
   @Test
   void countsUnknownEvents() {
     accept(new UnknownEvent("member-dream"));
-    assertThat(counters.unknown).hasValue(1);
+    assertThat(counters.unknown.get()).isEqualTo(1);
     assertThat(taken).isEmpty();
   }
 }
