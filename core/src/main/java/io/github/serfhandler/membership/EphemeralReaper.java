@@ -123,7 +123,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
             node -> node.status() == MemberStatus.ALIVE || node.status() == MemberStatus.FAILED);
   }
 
-  private long step() throws InterruptedException {
+  long step() throws InterruptedException {
     Long planned = attemptAt;
     attemptAt = null;
     Snapshot current = snapshot;

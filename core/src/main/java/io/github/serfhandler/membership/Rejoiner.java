@@ -130,7 +130,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     }
   }
 
-  private long step() throws InterruptedException {
+  long step() throws InterruptedException {
     Snapshot current = snapshot;
     Member self =
         current == null

@@ -1,6 +1,7 @@
 package io.github.serfhandler.cluster;
 
 import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,5 +35,19 @@ public final class ObservedTask<T> {
   public int runs() {
     reactions.run();
     return results.size();
+  }
+
+  /** Returns whether a worker's task neither polls nor has a deadline. */
+  public static boolean sleeps(WorkerThread.Task step) {
+    ObservedTask<Long> task =
+        new ObservedTask<>(
+            () -> {
+              try {
+                return step.run();
+              } catch (InterruptedException e) {
+                throw new AssertionError(e);
+              }
+            });
+    return task.after(Duration.ofSeconds(29)) == WorkerThread.NEVER && task.runs() == 1;
   }
 }

@@ -115,4 +115,13 @@ class EphemeralReaperTest implements MemberSurvey.Memory {
     assertThat(expired.after(Duration.ofMillis(4999))).isEmpty();
     assertThat(expired.after(Duration.ofMillis(1))).containsExactly("spot");
   }
+
+  @Test
+  void sleepsWhileAllNodesAreAlive() {
+    reaper.close(); // The test runs the task itself.
+    show(
+        member("self", Map.of(), MemberStatus.ALIVE),
+        member("spot", Map.of("ephemeral", "true"), MemberStatus.ALIVE));
+    assertThat(ObservedTask.sleeps(reaper::step)).isTrue();
+  }
 }

@@ -14,6 +14,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.memberlist.RemoteMembers;
@@ -298,5 +299,24 @@ class IdentityGuardIT {
 
     assertThat(claim(member).self().tags()).containsEntry("role", "proxy");
     assertThatThrownBy(() -> listOf(foreign)).isInstanceOf(ProtocolException.class);
+  }
+
+  @Test
+  void theRejoinerSleepsWhileNoMemberIsMissing() throws IOException {
+    Catalog both = Catalog.of(listOf(member).alive());
+    KnownNodes known = KnownNodes.NONE.next("web", both, false, 1);
+    Rejoiner rejoiner =
+        new Rejoiner(
+            () -> known,
+            () -> {
+              throw new AssertionError("no join is needed");
+            },
+            () -> KEYS,
+            List::of,
+            boot("mac1"),
+            System.getLogger("test"));
+    rejoiner.close(); // The test runs the task itself.
+    rejoiner.read(new Snapshot("web", both, View.EMPTY, Map.of()));
+    assertThat(ObservedTask.sleeps(rejoiner::step)).isTrue();
   }
 }

@@ -238,7 +238,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   /** Makes the connections that are due, and returns the nanoseconds until the next call. */
-  private long step() throws InterruptedException {
+  long step() throws InterruptedException {
     long begin = nanoTime.getAsLong();
     boolean mayConnect = begin - nextConnection >= 0;
     List<Target> targets;

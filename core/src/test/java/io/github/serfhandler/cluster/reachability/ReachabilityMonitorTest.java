@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.testing.Sites;
 import io.github.serfhandler.util.Tracked;
 import java.net.InetSocketAddress;
@@ -62,5 +63,14 @@ class ReachabilityMonitorTest {
         Reachability.NONE.withFailing(FAILING), ZonePreference.NONE, refreshes::incrementAndGet);
     assertThat(monitor.failing()).isEmpty();
     assertThat(refreshes).hasValue(0);
+  }
+
+  @Test
+  void sleepsUnlessSomethingFails() {
+    monitor.close(); // The test runs the task itself.
+    monitor.attach(Reachability.NONE, ALL, () -> {});
+    assertThat(ObservedTask.sleeps(monitor::step)).isTrue();
+    monitor.watchRequests(() -> FAILING);
+    assertThat(ObservedTask.sleeps(monitor::step)).isFalse();
   }
 }
