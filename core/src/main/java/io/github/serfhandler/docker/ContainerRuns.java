@@ -104,6 +104,11 @@ final class ContainerRuns {
     writer.request();
   }
 
+  /** Returns whether a health status must be reported repeatedly, or an ended run will expire. */
+  boolean needsTimer() {
+    return runs.values().stream().anyMatch(run -> !run.health.isEmpty() || run.ended != 0);
+  }
+
   /** Makes {@link #save} write in the background. */
   void start() {
     writer.start();

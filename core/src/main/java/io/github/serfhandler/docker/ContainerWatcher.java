@@ -11,6 +11,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.registry.Registrar;
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -57,6 +58,9 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private final WorkerThread events = new WorkerThread();
   private final WorkerThread inspector = WorkerThread.shared();
   private final Backoff reconnection = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
+
+  /** Fires after each result of a request to Docker, because only those can start a problem. */
+  private final Trigger results = new Trigger();
 
   @GuardedBy("this")
   private final ContainerRegistry registry;
@@ -158,6 +162,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
       isConnected = false;
       streamFailure = failure;
     }
+    results.fire();
     return reconnection.next().toNanos();
   }
 
@@ -234,7 +239,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
         removeStale();
         runs.save();
         if (nextListing - now > 0) {
-          return Math.min(nextListing - now, HEALTH_NANOS);
+          return runs.needsTimer() ? Math.min(nextListing - now, HEALTH_NANOS) : nextListing - now;
         }
         nextListing = now + listNanos;
       }
@@ -244,6 +249,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     } else {
       inspect(id, isEvent);
     }
+    results.fire();
     return 0;
   }
 
@@ -332,6 +338,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
 
   /** Returns the problems with Docker and with single containers. */
   public synchronized List<Problem> problems() {
+    results.track();
     List<Problem> problems = new ArrayList<>(registry.problems());
     problems.addAll(runs.problems());
     String failure = streamFailure.isEmpty() ? listFailure : streamFailure;

@@ -12,6 +12,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.traefik.Conflict.Fault;
+import io.github.serfhandler.util.Trigger;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
  */
 public final class RouteProblems implements SnapshotListener, Supplier<List<Problem>> {
   private final boolean isJoined;
+  private final Trigger snapshots = new Trigger();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
   @GuardedBy("this")
@@ -49,10 +51,12 @@ public final class RouteProblems implements SnapshotListener, Supplier<List<Prob
   @Override
   public void read(Snapshot next) {
     snapshot = next;
+    snapshots.fire();
   }
 
   @Override
   public synchronized List<Problem> get() {
+    snapshots.track();
     Snapshot current = snapshot;
     List<Instance> instances =
         current.allZones().all().stream().filter(RouteProblems::isRelevant).toList();

@@ -16,6 +16,7 @@ import io.github.serfhandler.service.registry.Registries;
 import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Reactions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,14 +107,20 @@ class ContainerWatcherTest {
     return requireNonNull(watcher).problems();
   }
 
+  /** The clock stands still, so only an event makes the task read the problems again. */
   private void awaitProblem(String text) {
+    AtomicReference<List<Problem>> found = new AtomicReference<>(List.of());
+    Reactions reactions = new Reactions(() -> 0, () -> {});
+    reactions.add("problems", Duration.ZERO, () -> found.set(problems()));
     await()
         .untilAsserted(
-            () ->
-                assertThat(problems())
-                    .singleElement()
-                    .satisfies(one -> assertThat(one.toString()).contains(text))
-                    .returns(ProblemCode.DOCKER_UNREACHABLE, Problem::code));
+            () -> {
+              long unused = reactions.run();
+              assertThat(found.get())
+                  .singleElement()
+                  .satisfies(one -> assertThat(one.toString()).contains(text))
+                  .returns(ProblemCode.DOCKER_UNREACHABLE, Problem::code);
+            });
   }
 
   @ParameterizedTest

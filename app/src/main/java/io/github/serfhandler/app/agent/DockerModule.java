@@ -22,7 +22,7 @@ record DockerModule(Context context) implements AgentModule {
     if (socket.isPresent() || isJoined) {
       RouteProblems routes = new RouteProblems(isJoined);
       registry.listen(Stage.SERVICES, routes);
-      registry.report(context.timing().conflictGrace(), routes);
+      registry.report("routes", context.timing().conflictGrace(), routes);
     }
     if (socket.isEmpty()) {
       registrar.deregisterContainers();
@@ -32,6 +32,6 @@ record DockerModule(Context context) implements AgentModule {
         new ContainerWatcher(socket.get(), registrar, context.stateFile("containers.json"));
     registry.lifecycle.add(Part.CONTAINERS, watcher::close);
     registry.listen(Stage.SERVICES, watcher);
-    registry.report(context.timing().restartGrace(), watcher::problems);
+    registry.report("containers", context.timing().restartGrace(), watcher::problems);
   }
 }
