@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -29,7 +28,7 @@ final class Definition {
   final Map<ObjectId, Router> routers = new LinkedHashMap<>();
 
   /** The routers that send requests to the instance itself, by route. */
-  final Map<String, Router> routes = new TreeMap<>();
+  final Map<Long, Router> routes = new LinkedHashMap<>();
 
   final boolean hasHttpRoute;
 

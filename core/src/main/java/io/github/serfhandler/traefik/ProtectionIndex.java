@@ -3,8 +3,9 @@ package io.github.serfhandler.traefik;
 import io.github.serfhandler.traefik.Rule.Region;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -100,7 +101,8 @@ final class ProtectionIndex {
   }
 
   private List<Router> saferThan(Router mine) {
-    Set<Router> candidates = new HashSet<>();
+    // The indexed routers are distinct, and their hash codes would cover all of their regions.
+    Set<Router> candidates = Collections.newSetFromMap(new IdentityHashMap<>());
     for (Region region : mine.regions()) {
       for (NavigableMap<String, List<Router>> paths : related(byHost, reversedHost(region))) {
         related(paths, region.pathPrefix()).forEach(candidates::addAll);

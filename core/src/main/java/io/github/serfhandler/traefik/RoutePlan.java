@@ -64,7 +64,7 @@ public final class RoutePlan {
     List<List<Definition>> namesakes =
         shared(Definition::names).values().stream().distinct().toList();
     namesakes.forEach(this::compareProtections);
-    shared(one -> one.routes.keySet()).forEach(this::compareApplications);
+    compareRoutes();
     shared(Definition::foreignServices).forEach(this::compareUsers);
     shared(one -> List.of(one.variant.service())).forEach(this::compareOrigins);
     shared(one -> one.ids(Kind.SERVICE)).forEach(this::separateApplications);
@@ -198,7 +198,21 @@ public final class RoutePlan {
     return withheld.stream().filter(one -> served.firstSaferThan(one).isPresent()).toList();
   }
 
-  private void compareApplications(String route, List<Definition> group) {
+  /** Compares each group of routers once, although they may share hundreds of routes. */
+  private void compareRoutes() {
+    Set<List<?>> compared = new HashSet<>();
+    shared(one -> one.routes.keySet())
+        .forEach(
+            (route, group) -> {
+              List<ObjectId> routers =
+                  group.stream().map(one -> requireNonNull(one.routes.get(route)).id()).toList();
+              if (compared.add(List.of(group, routers))) {
+                compareApplications(route, group);
+              }
+            });
+  }
+
+  private void compareApplications(long route, List<Definition> group) {
     Function<Definition, Router> routerOf = one -> requireNonNull(one.routes.get(route));
     // Names that only one definition uses differ from all others, so they count as one trait.
     Map<ObjectId, Long> uses =
@@ -269,7 +283,7 @@ public final class RoutePlan {
 
   /** Reports applications that DNS and all other consumers of the catalog would mix. */
   private void compareOrigins(String service, List<Definition> group) {
-    Set<String> common = new HashSet<>(group.get(0).routes.keySet());
+    Set<Long> common = new HashSet<>(group.get(0).routes.keySet());
     group.forEach(one -> common.retainAll(one.routes.keySet()));
     List<Definition> others =
         representatives(

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 /**
  * The requests that one of Traefik's routers accepts, and how it protects them. Immutable.
  *
- * @param routes the alternatives of the rule, each with the options that decide where it applies
+ * @param routes a hash of each alternative of the rule, with the options that decide where it
+ *     applies
  * @param namesHosts whether the rule matches only host names that it lists
  * @param regions contain all requests that the rule matches
  * @param entryPoints empty if the router uses all
@@ -28,7 +29,7 @@ record Router(
     ObjectId id,
     ObjectId service,
     boolean hasDefaultRule,
-    Set<String> routes,
+    Set<Long> routes,
     boolean namesHosts,
     Set<Region> regions,
     long priority,
@@ -53,7 +54,9 @@ record Router(
         tags.option(id, "entrypoints").map(TraefikTag::names).orElse(List.of());
     String priority = tags.option(id, "priority").map(TraefikTag::value).orElse("");
     boolean hasTls = tags.hasTls(id);
-    String scope = id.protocol() + new TreeSet<>(entryPoints) + priority + hasTls;
+    long scope =
+        Conjunction.of(id.protocol() + new TreeSet<>(entryPoints) + priority + hasTls)
+            .fingerprint();
     Set<String> types = middlewareTypes(tags, id);
     boolean isRedirect =
         types.equals(Set.of("redirectscheme")) || service.name().endsWith("@internal");
@@ -64,7 +67,7 @@ record Router(
         service,
         isHttp && rule.isEmpty(),
         parsed.alternatives().stream()
-            .map(terms -> scope + new TreeSet<>(terms))
+            .map(terms -> scope + terms.fingerprint())
             .collect(Collectors.toSet()),
         parsed.namesHosts(),
         parsed.regions(),

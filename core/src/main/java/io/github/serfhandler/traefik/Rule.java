@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  *     rule is parsed, it is empty if it has become too large
  * @param regions empty if the rule matches nothing
  */
-record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
+record Rule(Set<Conjunction> alternatives, Set<Region> regions) {
   /** Limits the alternatives and the regions, which {@code &&} multiplies. */
   private static final int MAX_SIZE = 512;
 
@@ -45,6 +45,9 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
 
     /** Keeps a few literals, which bounds the cost of a comparison and can only add requests. */
     private static List<Literal> strongest(List<Literal> literals) {
+      if (literals.size() < 2) {
+        return List.copyOf(literals);
+      }
       return literals.stream()
           .distinct()
           .sorted(
@@ -71,19 +74,31 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
     }
 
     private static boolean mayOverlap(List<Literal> some, List<Literal> others) {
-      return some.stream().allMatch(one -> others.stream().allMatch(one::mayOverlap));
+      for (Literal one : some) {
+        for (Literal other : others) {
+          if (!one.mayOverlap(other)) {
+            return false;
+          }
+        }
+      }
+      return true;
     }
 
     private Region and(Region other) {
-      return new Region(
-          Stream.concat(host.stream(), other.host.stream()).toList(),
-          Stream.concat(path.stream(), other.path.stream()).toList());
+      return new Region(concat(host, other.host), concat(path, other.path));
+    }
+
+    private static List<Literal> concat(List<Literal> some, List<Literal> others) {
+      if (some.isEmpty() || others.isEmpty()) {
+        return some.isEmpty() ? others : some;
+      }
+      return Stream.concat(some.stream(), others.stream()).toList();
     }
   }
 
   /** Returns a rule that may match any request, and equals only rules with the same text. */
   static Rule opaque(String text) {
-    return new Rule(Set.of(Set.of(text)), Set.of(Region.ALL));
+    return new Rule(Set.of(Conjunction.of(text)), Set.of(Region.ALL));
   }
 
   /**
@@ -92,7 +107,7 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
    * @param matcher the name in lower case
    */
   static Rule of(String matcher, String value, boolean isNegated) {
-    boolean isHost = matcher.matches("host(header|sni)?");
+    boolean isHost = List.of("host", "hostheader", "hostsni").contains(matcher);
     String text = isHost ? "host " + Literal.exact(value).forHost().text() : matcher + " " + value;
     Stream<Region> regions;
     if (isNegated) {
@@ -103,9 +118,9 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
       Literal name =
           new Literal(value.substring(isWildcard ? 1 : 0), !isWildcard, /* isSuffix= */ true);
       regions = Stream.of(new Region(List.of(name.forHost()), List.of()));
-    } else if (matcher.matches("host(sni)?regexp")) {
+    } else if (matcher.equals("hostregexp") || matcher.equals("hostsniregexp")) {
       regions = ofHostPattern(value, /* isHttp= */ matcher.equals("hostregexp"));
-    } else if (matcher.matches("path(prefix)?")) {
+    } else if (matcher.equals("path") || matcher.equals("pathprefix")) {
       boolean isComplete = matcher.equals("path");
       Literal path = new Literal(value, /* isPrefix= */ true, /* isSuffix= */ isComplete);
       List<List<Literal>> template =
@@ -118,7 +133,7 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
     } else {
       return opaque(text);
     }
-    return new Rule(Set.of(Set.of(text)), toSet(regions));
+    return new Rule(Set.of(Conjunction.of(text)), toSet(regions));
   }
 
   /** The limits on host names apply only to HTTP, because a TLS client can send any name. */
@@ -139,7 +154,7 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
 
   /** Returns the rule that matches if any of these rules does. */
   static Rule any(List<Rule> rules) {
-    Set<Set<String>> alternatives = toSet(rules.stream().flatMap(one -> one.alternatives.stream()));
+    Set<Conjunction> alternatives = toSet(rules.stream().flatMap(one -> one.alternatives.stream()));
     Set<Region> regions = toSet(rules.stream().flatMap(one -> one.regions.stream()));
     boolean isTooLarge =
         alternatives.size() > MAX_SIZE
@@ -151,6 +166,9 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
 
   /** Returns the rule that matches if all of these rules do. */
   static Rule all(List<Rule> rules) {
+    if (rules.size() == 1) {
+      return rules.get(0);
+    }
     // Conditions beyond the limit are ignored, so those on the host name come first.
     return rules.stream()
         .sorted(
@@ -164,10 +182,7 @@ record Rule(Set<Set<String>> alternatives, Set<Region> regions) {
     return new Rule(
         alternatives.size() * other.alternatives.size() > MAX_SIZE
             ? Set.of()
-            : product(
-                alternatives,
-                other.alternatives,
-                (a, b) -> toSet(Stream.concat(a.stream(), b.stream()))),
+            : product(alternatives, other.alternatives, Conjunction::and),
         regions.size() * other.regions.size() > MAX_SIZE
             ? regions
             : product(regions, other.regions, Region::and));

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Parses the rule of a router, which is an expression in Go's syntax. Used once, by one thread.
@@ -24,8 +25,8 @@ final class RuleParser {
   private static final int MAX_DEPTH = 50;
 
   /** The matchers that, in Traefik 2, take a list of which one element must match. */
-  private static final String LIST =
-      "host(header|(sni)?(regexp)?)|path(prefix)?|method|clientip|alpn";
+  private static final Pattern LIST =
+      Pattern.compile("host(header|(sni)?(regexp)?)|path(prefix)?|method|clientip|alpn");
 
   private static final class SyntaxException extends Exception {}
 
@@ -60,7 +61,7 @@ final class RuleParser {
         return Rule.opaque(text);
       }
     }
-    return new Rule(Set.of(Set.of(text)), regions);
+    return new Rule(Set.of(Conjunction.of(text)), regions);
   }
 
   // De Morgan's laws move each negation down to the matchers.
@@ -104,7 +105,7 @@ final class RuleParser {
       values.add(argument());
     }
     List<Rule> rules =
-        (name.matches(LIST) ? values : List.of(String.join("`", values)))
+        (LIST.matcher(name).matches() ? values : List.of(String.join("`", values)))
             .stream().map(value -> Rule.of(name, value, isNegated)).toList();
     return isNegated ? Rule.all(rules) : Rule.any(rules);
   }

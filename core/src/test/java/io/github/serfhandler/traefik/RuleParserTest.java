@@ -157,6 +157,20 @@ class RuleParserTest {
   }
 
   @Test
+  void ignoresTheOrderAndRepetitionOfManyConditions() {
+    String excluded =
+        IntStream.range(0, 90)
+            .mapToObj("!ClientIP(`10.9.%d.0/24`)"::formatted)
+            .collect(Collectors.joining(" && "));
+    String hosts = "Host(`a`, `b`) && ";
+    assertThat(RuleParser.parse(hosts + excluded).alternatives())
+        .hasSize(2)
+        .isEqualTo(RuleParser.parse("(" + excluded + ") && " + hosts + excluded).alternatives())
+        .doesNotContainAnyElementsOf(
+            RuleParser.parse(hosts + excluded.replace(".89.", ".90.")).alternatives());
+  }
+
+  @Test
   void mayMatchAnythingBeyondItsLimits() {
     assertThat(
             List.of(
