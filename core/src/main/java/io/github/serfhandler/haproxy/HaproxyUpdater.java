@@ -58,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each update reads HAProxy's server state and applies an {@link UpdatePlan}. A reload is needed
  * if HAProxy is running with an older file that differs in more than its servers, or if it has too
  * few slots.
+ *
+ * <p>Once an update has found nothing to do, the periodic updates only compare its {@link Inputs},
+ * which omit the spare servers. A complete update follows any difference.
  */
 public final class HaproxyUpdater implements LiveUpdate {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -78,6 +81,9 @@ public final class HaproxyUpdater implements LiveUpdate {
    * own node would have detected a failure of the service itself.
    */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
+
+  /** Bounds how long a manual change to a server in maintenance goes unnoticed. */
+  private static final Duration MAX_SETTLED = Duration.ofMinutes(5);
 
   /** Matches a check that received 400 Bad Request or 421 Misdirected Request. */
   private static final Pattern REJECTED = Pattern.compile("^(?:\\* )?L7[A-Z]+/4(?:00|21)\\b");
@@ -131,8 +137,16 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** The snapshot of the last {@link #updateServers}; null before the first. */
   private @Nullable Snapshot applied;
 
-  /** The number of connections per {@link RunningServer#path} at the last update. */
-  private volatile Map<String, Integer> lastConnections = Map.of();
+  /** The plan of the last {@link #updateServers}; null if that failed or is in progress. */
+  private volatile @Nullable UpdatePlan lastPlan;
+
+  /** The snapshot of the last {@link #update}; null before the first. */
+  private @Nullable Snapshot updated;
+
+  private @Nullable Settled settled;
+
+  /** The {@link RunningServer#path} of each server with connections. Guarded by this object. */
+  private final Set<String> withConnections = new HashSet<>();
 
   /**
    * Creates an updater.
@@ -199,6 +213,10 @@ public final class HaproxyUpdater implements LiveUpdate {
     return requests.traffic();
   }
 
+  List<ServiceTraffic> sampledTraffic() {
+    return requests.sampledTraffic();
+  }
+
   /** Returns the outliers, the failing services and the ejections that have no effect. */
   List<Problem> problems() {
     return requests.problems();
@@ -245,6 +263,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     List<FileFingerprint> current = source.fingerprints();
     if (!current.equals(defaultsRead)) {
       defaultsRead = current;
+      settled = null;
       options = new GracefulOptions(source.read());
       isEjecting = isEjectionAllowed && defaults.isPresent() && !options.hasObserve();
     }
@@ -264,6 +283,18 @@ public final class HaproxyUpdater implements LiveUpdate {
       UpdatePlan plan,
       Set<String> done) {}
 
+  /**
+   * What an update depends on, apart from the snapshot and the ejections.
+   *
+   * @param shape the hash of HAProxy's configuration; a restart in a container may keep the process
+   *     ID
+   * @param states the {@link RuntimeResponses#states} of the servers that are not in maintenance
+   */
+  private record Inputs(List<FileFingerprint> files, String process, String shape, String states) {}
+
+  /** An update that changed nothing, and whose result does not depend on the time. */
+  private record Settled(Inputs inputs, UpdatePlan plan, long time, Result result) {}
+
   @Override
   public String updateInMemory(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
     latest = snapshot;
@@ -279,6 +310,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       throws LiveUpdateException, InterruptedException {
     Snapshot snapshot = Objects.requireNonNullElse(latest, given);
     applied = snapshot;
+    lastPlan = null;
     List<Backend> desired = requests.withEjections(Backend.all(settings, snapshot, written::addTo));
     Set<String> done = new LinkedHashSet<>();
     String state;
@@ -318,17 +350,55 @@ public final class HaproxyUpdater implements LiveUpdate {
     } while (!plan.addresses.isEmpty());
     ejected.remember(plan.ejected);
     rememberDraining(plan);
+    lastPlan = plan;
     return new Servers(snapshot, desired, state, actual, plan, done);
   }
 
   @Override
   public Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
-    written.read();
     settings.stateFile().ifPresent(DiskAccess::check);
     if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
       String unused = save("1\n"); // HAProxy warns if the state file is missing.
     }
     checkDefaults();
+    Settled last = settled;
+    settled = null;
+    Inputs inputs = snapshot.equals(updated) ? readInputs() : null;
+    updated = snapshot;
+    long now = nanoTime.getAsLong();
+    if (last != null
+        && last.inputs.equals(inputs)
+        && last.plan.equals(lastPlan)
+        && now - last.time < MAX_SETTLED.toNanos()) {
+      settled = last;
+      updatedAt = now;
+      return last.result;
+    }
+    return updateCompletely(snapshot, inputs, now);
+  }
+
+  /** Also records which of the servers have connections. */
+  private Inputs readInputs() throws LiveUpdateException, InterruptedException {
+    String statistics = socket.send("show stat -1 4 -1 no-maint");
+    if (defaults.isPresent()) {
+      rememberConnections(statistics);
+    }
+    return new Inputs(
+        Stream.concat(settings.file().stream(), settings.stateFile().stream())
+            .map(FileFingerprint::of)
+            .toList(),
+        RuntimeResponses.process(socket.send("show info")),
+        shape(),
+        RuntimeResponses.states(statistics));
+  }
+
+  private String shape() throws LiveUpdateException, InterruptedException {
+    return socket.send("show env " + HaproxyRenderer.variable(settings));
+  }
+
+  private Result updateCompletely(Snapshot snapshot, @Nullable Inputs inputs, long begin)
+      throws LiveUpdateException, InterruptedException {
+    written.read();
     boolean current = runsCurrentFile();
     Servers servers = updateServers(snapshot);
     List<Backend> desired = servers.desired;
@@ -343,12 +413,33 @@ public final class HaproxyUpdater implements LiveUpdate {
     boolean isProbing = closeLostConnections(servers, statistics);
     boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty() && !isProbing;
     updatedAt = nanoTime.getAsLong();
-    return new Result(
-        // A reload cannot provide the slots for a snapshot that the file does not have yet.
-        !current || (plan.needsReload() && servers.snapshot.equals(snapshot)),
-        Optional.of(isSteady ? DELAY : SHORT_DELAY),
-        isNew ? problem : describe(done),
-        unreached);
+    Result result =
+        new Result(
+            // A reload cannot provide the slots for a snapshot that the file does not have yet.
+            !current || (plan.needsReload() && servers.snapshot.equals(snapshot)),
+            Optional.of(isSteady ? DELAY : SHORT_DELAY),
+            isNew ? problem : describe(done),
+            unreached);
+    boolean isPending =
+        isProbing
+            || !plan.draining.isEmpty()
+            || !plan.ejected.isEmpty()
+            || failingSince.values().stream()
+                .anyMatch(since -> begin - since < GRACE_PERIOD.toNanos());
+    if (inputs != null
+        && !isPending
+        && done.isEmpty()
+        && problem.isEmpty()
+        && !result.needsReload()
+        && !LostServers.mayGetSuspects(servers.snapshot, generated(servers))) {
+      settled = new Settled(inputs, plan, begin, result);
+    }
+    return result;
+  }
+
+  private static List<RunningServer> generated(Servers servers) {
+    Set<String> names = servers.desired.stream().map(Backend::name).collect(Collectors.toSet());
+    return servers.actual.stream().filter(server -> names.contains(server.backend())).toList();
   }
 
   /** Closes the connections that wait for a lost machine, and returns whether any is suspect. */
@@ -357,13 +448,10 @@ public final class HaproxyUpdater implements LiveUpdate {
     if (defaults.isEmpty()) {
       return false;
     }
-    lastConnections = RuntimeResponses.connections(statistics);
-    Set<String> generated = new HashSet<>();
-    servers.desired.forEach(backend -> generated.add(backend.name()));
+    withConnections.clear();
+    rememberConnections(statistics);
     List<RunningServer> connected =
-        servers.actual.stream()
-            .filter(server -> generated.contains(server.backend()) && hasConnections(server))
-            .toList();
+        generated(servers).stream().filter(this::hasConnections).toList();
     List<String> commands =
         lost.find(servers.snapshot, connected, nanoTime.getAsLong()).stream()
             .map(server -> "shutdown sessions server " + server.path())
@@ -373,8 +461,20 @@ public final class HaproxyUpdater implements LiveUpdate {
     return lost.isProbing();
   }
 
+  private synchronized void rememberConnections(String statistics) throws LiveUpdateException {
+    RuntimeResponses.connections(statistics)
+        .forEach(
+            (path, count) -> {
+              if (count > 0) {
+                withConnections.add(path);
+              } else {
+                withConnections.remove(path);
+              }
+            });
+  }
+
   private boolean hasConnections(RunningServer server) {
-    return lastConnections.getOrDefault(server.path(), 0) > 0;
+    return !withConnections.isEmpty() && withConnections.contains(server.path());
   }
 
   /**
@@ -532,8 +632,7 @@ public final class HaproxyUpdater implements LiveUpdate {
    * @throws LiveUpdateException if HAProxy does not respond on its socket
    */
   public boolean runsCurrentFile() throws LiveUpdateException, InterruptedException {
-    String variable = socket.send("show env " + HaproxyRenderer.variable(settings));
-    String line = "    setenv " + variable.strip().replaceFirst("=", " ");
+    String line = "    setenv " + shape().strip().replaceFirst("=", " ");
     if (settings.file().isEmpty()) {
       return false;
     }

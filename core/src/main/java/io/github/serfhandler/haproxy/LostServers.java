@@ -116,6 +116,11 @@ final class LostServers {
     return lost;
   }
 
+  /** Returns whether a server without a live node can still get connections. */
+  static boolean mayGetSuspects(Snapshot snapshot, List<RunningServer> servers) {
+    return !targets(snapshot, servers.stream().filter(one -> !one.isMaint()).toList()).isEmpty();
+  }
+
   /** Returns the endpoints to probe for each server whose address belongs to no live node. */
   private static Map<RunningServer, List<InetSocketAddress>> targets(
       Snapshot snapshot, List<RunningServer> servers) {

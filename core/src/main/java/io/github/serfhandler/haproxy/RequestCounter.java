@@ -85,6 +85,11 @@ final class RequestCounter {
     return unexplained > lastOpen();
   }
 
+  /** Returns the open connections that wait for no response, such as WebSockets. */
+  long established() {
+    return lastOpen() - waiting;
+  }
+
   /** Returns the requests since the previous reading. */
   Sample next(ServerStatistics row) {
     Sample sample = row.isHttp() ? requests(row) : connections(row);

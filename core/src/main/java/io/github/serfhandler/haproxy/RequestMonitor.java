@@ -10,6 +10,8 @@ import io.github.serfhandler.haproxy.traffic.TrafficQuery;
 import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
@@ -39,6 +41,9 @@ public final class RequestMonitor {
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
   private final UpdateWatches watches = new UpdateWatches();
+  private final Trigger polls = new Trigger();
+  private final Trigger problemChanges = new Trigger();
+  private final Tracked<Set<InetSocketAddress>> impaired = new Tracked<>(Set.of());
   private final System.Logger log;
   private volatile Runnable onEjections = () -> {};
   private volatile Map<String, Set<InetSocketAddress>> ejected = Map.of();
@@ -63,6 +68,7 @@ public final class RequestMonitor {
       }
     }
     updaters = next;
+    problemChanges.fire();
     updateEjections();
     updaters.forEach(
         (file, updater) -> {
@@ -78,13 +84,14 @@ public final class RequestMonitor {
     try {
       RequestSampler.Result result = updater.pollRequests();
       result.suspects().forEach(suspects);
-      logChanges(file, updater);
       updater.replaceOverdueUpdate();
       return result.again().toNanos();
     } catch (LiveUpdateException e) {
       return RETRY.toNanos(); // The file's group gets the same error and reports it.
     } finally {
+      logChanges(file, updater);
       updateEjections();
+      polls.fire();
     }
   }
 
@@ -101,6 +108,9 @@ public final class RequestMonitor {
         .filter(text -> !current.contains(text))
         .forEach(text -> log.log(Level.INFO, "no longer reported: " + text));
     logged.put(file, current);
+    if (!current.equals(before)) {
+      problemChanges.fire();
+    }
   }
 
   private Stream<ServiceTraffic> services() {
@@ -109,15 +119,18 @@ public final class RequestMonitor {
 
   /** Returns the outliers, the failing services and the ejections that have no effect. */
   public List<Problem> problems() {
+    problemChanges.track();
     return updaters.values().stream().flatMap(updater -> updater.problems().stream()).toList();
   }
 
   /** Returns the {@link ServiceTraffic#failoverProblem} of each service. */
   public List<Problem> failoverProblems(Set<Instance> targets) {
+    if (targets.isEmpty()) {
+      return List.of();
+    }
+    polls.track();
     long now = System.nanoTime();
-    return targets.isEmpty()
-        ? List.of()
-        : services().flatMap(one -> one.failoverProblem(targets::contains, now).stream()).toList();
+    return services().flatMap(one -> one.failoverProblem(targets::contains, now).stream()).toList();
   }
 
   /** Returns whether successful requests show that a problem of an earlier process has ended. */
@@ -127,8 +140,16 @@ public final class RequestMonitor {
   }
 
   private synchronized void updateEjections() {
+    long now = System.nanoTime();
+    List<ServiceTraffic> sampled =
+        updaters.values().stream().flatMap(updater -> updater.sampledTraffic().stream()).toList();
+    impaired.set(
+        sampled.stream()
+            .flatMap(service -> service.impaired(now).stream())
+            .map(Instance::endpoint)
+            .collect(Collectors.toSet()));
     Map<String, Set<InetSocketAddress>> next =
-        services()
+        sampled.stream()
             .flatMap(service -> service.ejected().stream())
             .collect(
                 Collectors.groupingBy(
@@ -150,13 +171,9 @@ public final class RequestMonitor {
     onEjections = listener;
   }
 
-  /** Returns the endpoints that a zone preference must not rely on. */
+  /** Returns the endpoints that a zone preference must not rely on, as of the last poll. */
   public Set<InetSocketAddress> impaired() {
-    long now = System.nanoTime();
-    return services()
-        .flatMap(service -> service.impaired(now).stream())
-        .map(Instance::endpoint)
-        .collect(Collectors.toSet());
+    return impaired.get();
   }
 
   /** Adds to a response about the reachability of some nodes whether HAProxy has had requests. */

@@ -14,7 +14,7 @@ import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * backend. Thread-safe, but only one thread may call {@link #poll}.
  *
  * <p>A poll first reads one line per backend, and then the servers of the backends that are in use.
+ * If those are too many for one poll, backends with errors or a growing number of open requests are
+ * read every time, and the others in round-robin order. Hundreds of healthy backends therefore do
+ * not delay an ejection.
  *
  * <p>The counters also verify each ejection. If an ejected server still gets requests, its backend
  * has sticky clients, so {@link UpdatePlan} marks the server down. If the requests continue, that
@@ -44,6 +48,12 @@ final class RequestSampler {
 
   /** Bounds CPU time and memory: beyond this rate, polls become less frequent. */
   private static final int MAX_LINES_PER_SECOND = 2000;
+
+  /** The lines of each poll that are reserved for backends without signs of a failure. */
+  private static final int MIN_ROUTINE_LINES = MAX_LINES_PER_SECOND / 2;
+
+  /** How long a backend is read in every poll after an error. */
+  private static final long URGENT_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** Keeps a line of commands within HAProxy's buffer. */
   private static final int BACKENDS_PER_COMMAND = 100;
@@ -68,6 +78,9 @@ final class RequestSampler {
     volatile ServiceTraffic traffic;
     volatile boolean hasCookie;
 
+    /** When the servers were last read; null before the first time. */
+    volatile @Nullable Long sampledAt;
+
     /** The outliers that have received requests during their ejection. */
     final Map<Instance, Leak> leaks = new ConcurrentHashMap<>();
 
@@ -80,9 +93,57 @@ final class RequestSampler {
     /** Whether the requests of a server without a counter are known to be recent. */
     boolean startsAtZero;
 
+    /** Whether the backend's counters have changed since its servers were read. */
+    boolean hasNewCounts;
+
+    /** See {@link Sample#skipped}. */
+    int skipped;
+
+    boolean hasMoreOpen;
+    @Nullable Long errorAt;
+
     Watched(ServiceName service, Affinity affinity) {
       this.service = service;
       this.traffic = new ServiceTraffic(service.toString(), affinity);
+    }
+
+    /** Records the backend's own line, which is null if HAProxy does not have the backend. */
+    void observe(@Nullable ServerStatistics total, long now) {
+      boolean isUnused = total != null && total.count(Counter.ATTEMPTS) == 0;
+      startsAtZero |= isUnused;
+      hasNewCounts =
+          total != null
+              && (hasNewCounts || ((!isUnused || total.open() > 0) && !total.equals(backend)));
+      hasMoreOpen = total != null && backend != null && total.open() > backend.open();
+      if (total != null && backend != null && total.errorEvents() > backend.errorEvents()) {
+        errorAt = now;
+      }
+      backend = total;
+    }
+
+    /** Returns whether a verdict or the outcome of a request depends on the next reading. */
+    boolean needsReading() {
+      return sampledAt != null
+          && (traffic.hasVerdict()
+              || !leaks.isEmpty()
+              || servers.values().stream().anyMatch(RequestCounter::needsReading));
+    }
+
+    /** Returns whether requests have begun, have ended, or wait for a response. */
+    boolean isInUse() {
+      long open = backend == null ? 0 : backend.open();
+      return hasNewCounts
+          || (open > 0
+              && open != servers.values().stream().mapToLong(RequestCounter::established).sum());
+    }
+
+    boolean mayBeFailing(long now) {
+      return hasMoreOpen || (errorAt != null && now - errorAt < URGENT_NANOS);
+    }
+
+    long age(long now) {
+      Long time = sampledAt;
+      return time == null ? Long.MAX_VALUE : now - time;
     }
 
     /** Returns the instances that would get requests without any ejection, by endpoint. */
@@ -113,10 +174,22 @@ final class RequestSampler {
     return backends.values().stream().map(watched -> watched.traffic).toList();
   }
 
+  /** Omits the services that have never had a request, and so have no verdict. */
+  List<ServiceTraffic> sampledTraffic() {
+    return sampled().map(watched -> watched.traffic).toList();
+  }
+
+  private Stream<Watched> sampled() {
+    return backends.values().stream().filter(watched -> watched.sampledAt != null);
+  }
+
   List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
-    for (Watched watched : backends.values()) {
+    for (Watched watched : sampled().toList()) {
       problems.addAll(watched.traffic.problems());
+      if (watched.leaks.isEmpty()) {
+        continue;
+      }
       List<String> nodes =
           watched.leaks.entrySet().stream()
               .filter(leak -> leak.getValue().isConfirmed())
@@ -177,6 +250,7 @@ final class RequestSampler {
   }
 
   Result poll(boolean isEjecting) throws LiveUpdateException, InterruptedException {
+    long begin = nanoTime.getAsLong();
     List<ServerStatistics> totals = totals();
     Map<String, Watched> active = active(totals);
     Map<String, List<ServerStatistics>> servers =
@@ -189,6 +263,8 @@ final class RequestSampler {
     long lines = totals.size();
     for (Map.Entry<String, Watched> entry : active.entrySet()) {
       Watched watched = entry.getValue();
+      watched.sampledAt = now;
+      watched.hasNewCounts = false;
       List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
       Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
@@ -201,7 +277,10 @@ final class RequestSampler {
       lines += rows.size();
     }
     Duration affordable = Duration.ofSeconds(lines).dividedBy(MAX_LINES_PER_SECOND);
-    return new Result(needsUpdate, suspects, Collections.max(List.of(again, affordable)));
+    long period = Math.max(again.toNanos(), affordable.toNanos());
+    // The shortest window needs a sample in each second, so the period includes the poll itself.
+    long elapsed = Math.min(period / 2, nanoTime.getAsLong() - begin);
+    return new Result(needsUpdate, suspects, Duration.ofNanos(period - elapsed));
   }
 
   private List<ServerStatistics> totals() throws LiveUpdateException, InterruptedException {
@@ -228,10 +307,13 @@ final class RequestSampler {
     return ServerStatistics.parse(response);
   }
 
+  /** Returns the backends whose servers this poll reads. */
   private Map<String, Watched> active(List<ServerStatistics> totals) {
     Map<String, ServerStatistics> byName = new HashMap<>();
     totals.forEach(total -> byName.put(total.backend(), total));
     Map<String, Watched> active = new HashMap<>();
+    List<Watched> routine = new ArrayList<>();
+    long now = nanoTime.getAsLong();
     backends.forEach(
         (name, watched) -> {
           ServerStatistics total = byName.get(name);
@@ -240,19 +322,32 @@ final class RequestSampler {
           if (watched.traffic.affinity() != affinity) {
             watched.traffic = new ServiceTraffic(watched.service.toString(), affinity);
           }
-          boolean isUnused = total != null && total.count(Counter.ATTEMPTS) == 0;
-          watched.startsAtZero |= isUnused;
-          boolean isInUse =
-              total != null && (total.open() > 0 || (!isUnused && !total.equals(watched.backend)));
-          if (isInUse
-              || watched.traffic.hasVerdict()
-              || !watched.leaks.isEmpty()
-              || watched.servers.values().stream().anyMatch(RequestCounter::needsReading)) {
+          watched.observe(total, now);
+          boolean isInUse = watched.isInUse();
+          if (watched.needsReading() || (isInUse && watched.mayBeFailing(now))) {
             active.put(name, watched);
+          } else if (isInUse) {
+            routine.add(watched);
           }
-          watched.backend = total;
         });
+    int used = totals.size() + active.values().stream().mapToInt(this::lines).sum();
+    int left = Math.max(MIN_ROUTINE_LINES, MAX_LINES_PER_SECOND - used);
+    routine.sort(Comparator.comparingLong(watched -> -watched.age(now)));
+    for (Watched watched : routine) {
+      if (left > 0) {
+        active.put(watched.service.joined(), watched);
+        left -= lines(watched);
+      } else {
+        watched.skipped++;
+      }
+    }
     return active;
+  }
+
+  private int lines(Watched watched) {
+    return watched.servers.isEmpty()
+        ? watched.desired.size() + settings.slots()
+        : watched.servers.size();
   }
 
   private Map<String, List<ServerStatistics>> servers(List<ServerStatistics> wanted)
@@ -284,10 +379,11 @@ final class RequestSampler {
       Sample sample = isKnown ? counter.next(row) : counter.skip(row);
       Instance instance = wanted.get(row.endpoint());
       if (instance != null && row.isUsable()) {
-        samples.put(instance, sample);
+        samples.put(instance, sample.withSkipped(watched.skipped));
       }
     }
     watched.servers = next;
+    watched.skipped = 0;
     watched.startsAtZero = false;
     return samples;
   }

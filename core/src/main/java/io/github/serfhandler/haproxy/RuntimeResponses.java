@@ -12,7 +12,11 @@ import java.util.regex.Pattern;
 /** Parses the responses of HAProxy's runtime API (management guide, 9.1 and 9.3). */
 final class RuntimeResponses {
   private static final int MAX_SHOWN = 120;
-  private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,8}");
+  private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
+
+  /** The columns of {@code show stat} that change with a server's state, but not with requests. */
+  private static final List<String> STATE_COLUMNS =
+      List.of("pxname", "svname", "addr", "status", "uweight", "check_status", "check_code");
 
   private RuntimeResponses() {}
 
@@ -131,17 +135,19 @@ final class RuntimeResponses {
 
   /**
    * Parses the response to {@code show stat} into the number of current and queued connections per
-   * {@link RunningServer#path}. Only the first five columns are used, which are never quoted.
+   * {@link RunningServer#path}.
    */
   static Map<String, Integer> connections(String answer) throws LiveUpdateException {
     if (!answer.startsWith("# pxname,svname,qcur,qmax,scur,")) {
       throw unexpected("statistics", answer);
     }
     Map<String, Integer> connections = new HashMap<>();
-    for (String line : answer.split("\n", -1)) {
-      String[] fields = line.split(",", 6);
-      if (fields.length == 6 && parse(fields[2]) >= 0 && parse(fields[4]) >= 0) {
-        connections.put(fields[0] + "/" + fields[1], parse(fields[2]) + parse(fields[4]));
+    StatisticsReader row = new StatisticsReader(answer);
+    while (row.next()) {
+      int queued = parse(row.field("qcur"));
+      int open = parse(row.field("scur"));
+      if (queued >= 0 && open >= 0) {
+        connections.put(path(row), queued + open);
       }
     }
     return connections;
@@ -153,19 +159,14 @@ final class RuntimeResponses {
    * that do not report it.
    */
   static Map<String, String> checks(String answer) {
-    String[] lines = answer.split("\n", -1);
-    List<String> names = fields(lines[0]);
-    int status = names.indexOf("check_status");
-    int code = names.indexOf("check_code");
-    int text = names.indexOf("last_chk");
     Map<String, String> checks = new HashMap<>();
-    for (String line : lines) {
-      List<String> fields = fields(line);
-      if (status > 0 && text > 0 && fields.size() > text) {
-        String detail = fields.get(text).isEmpty() ? "" : ", " + excerpt(fields.get(text));
-        String number = code < 0 || fields.get(code).isEmpty() ? "" : "/" + fields.get(code);
-        checks.put(
-            fields.get(0) + "/" + fields.get(1), excerpt(fields.get(status) + number) + detail);
+    StatisticsReader row = new StatisticsReader(answer);
+    while (row.next()) {
+      if (row.has("check_status") && row.has("last_chk")) {
+        String text = row.field("last_chk");
+        String code = row.field("check_code");
+        String status = row.field("check_status") + (code.isEmpty() ? "" : "/" + code);
+        checks.put(path(row), excerpt(status) + (text.isEmpty() ? "" : ", " + excerpt(text)));
       }
     }
     return checks;
@@ -176,24 +177,25 @@ final class RuntimeResponses {
     return response.lines().filter(line -> line.startsWith("Pid:")).findFirst().orElse("");
   }
 
-  /** Splits a line of CSV whose fields may be quoted. */
-  static List<String> fields(String line) {
-    List<String> fields = new ArrayList<>();
-    StringBuilder field = new StringBuilder();
-    boolean isQuoted = false;
-    for (int i = 0; i < line.length(); i++) {
-      char c = line.charAt(i);
-      if (c == '"') {
-        isQuoted = !isQuoted;
-      } else if (c == ',' && !isQuoted) {
-        fields.add(field.toString());
-        field.setLength(0);
-      } else {
-        field.append(c);
+  /**
+   * Returns the servers' states and check results in a response to {@code show stat}, as text to
+   * compare.
+   */
+  static String states(String response) {
+    StringBuilder states = new StringBuilder();
+    StatisticsReader row = new StatisticsReader(response);
+    while (row.next()) {
+      for (String column : STATE_COLUMNS) {
+        String field = row.field(column);
+        // An asterisk marks a check in progress.
+        states.append(field.startsWith("* ") ? field.substring(2) : field).append(',');
       }
     }
-    fields.add(field.toString());
-    return fields;
+    return states.toString();
+  }
+
+  private static String path(StatisticsReader row) {
+    return row.field("pxname") + "/" + row.field("svname");
   }
 
   private static LiveUpdateException unexpected(String what, String answer) {
@@ -206,12 +208,18 @@ final class RuntimeResponses {
    * Parses a decimal number that has no sign or leading zeros; -1 if the text is not such a number.
    */
   private static int parse(String text) {
-    return NUMBER.matcher(text).matches() ? Integer.parseInt(text) : -1;
+    boolean isNumber =
+        text.length() == 1 || (!text.isEmpty() && text.length() <= 9 && text.charAt(0) != '0');
+    for (int i = 0; i < text.length() && isNumber; i++) {
+      isNumber = text.charAt(i) >= '0' && text.charAt(i) <= '9';
+    }
+    return isNumber ? Integer.parseInt(text) : -1;
   }
 
   /** Returns the beginning of a response on one line, for messages. */
   static String excerpt(String text) {
     String start = text.substring(0, Math.min(text.length(), MAX_SHOWN));
-    return start.replaceAll("[^ -~]", " ").strip() + (text.length() > MAX_SHOWN ? "..." : "");
+    return UNPRINTABLE.matcher(start).replaceAll(" ").strip()
+        + (text.length() > MAX_SHOWN ? "..." : "");
   }
 }

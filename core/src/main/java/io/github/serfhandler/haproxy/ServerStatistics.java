@@ -5,11 +5,9 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The counters of a server or a backend in {@code show stat} (management guide, 9.1). Immutable.
@@ -72,6 +70,15 @@ record ServerStatistics(
     return counters.getOrDefault(counter, 0L);
   }
 
+  /** Returns a number that rises with each event that may be a failed request. */
+  long errorEvents() {
+    return count(Counter.STATUS_5XX)
+        + count(Counter.CONNECT_ERRORS)
+        + count(Counter.RESPONSE_ERRORS)
+        + count(Counter.SERVER_ABORTS)
+        + count(Counter.REDISPATCHES);
+  }
+
   /**
    * Returns whether the events since an earlier reading of this slot belong to its current
    * instance, and to that instance's current period in rotation.
@@ -83,25 +90,13 @@ record ServerStatistics(
   /** Parses the responses to one or more commands. Unknown backends have no rows. */
   static List<ServerStatistics> parse(String response) {
     List<ServerStatistics> rows = new ArrayList<>();
-    Map<String, Integer> columns = new HashMap<>();
-    for (String line : response.split("\n", -1)) {
-      if (!line.startsWith("# ")) {
-        List<String> fields = RuntimeResponses.fields(line);
-        if (fields.size() > columns.getOrDefault("mode", Integer.MAX_VALUE)) {
-          rows.add(of(name -> field(fields, columns.get(name))));
-        }
-      } else if (columns.isEmpty()) {
-        List<String> names = RuntimeResponses.fields(line.substring(2));
-        for (int i = 0; i < names.size(); i++) {
-          columns.put(names.get(i), i);
-        }
+    StatisticsReader reader = new StatisticsReader(response);
+    while (reader.next()) {
+      if (reader.has("mode")) {
+        rows.add(of(reader::field));
       }
     }
     return rows;
-  }
-
-  private static String field(List<String> fields, @Nullable Integer column) {
-    return column == null || column >= fields.size() ? "" : fields.get(column);
   }
 
   private static ServerStatistics of(UnaryOperator<String> row) {

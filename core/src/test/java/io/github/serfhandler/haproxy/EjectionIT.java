@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -526,5 +528,50 @@ class EjectionIT {
     assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
     poll();
     assertThat(requestsToFaulty(2)).isZero();
+  }
+
+  @Test
+  void schedulesTheReadersOfTheMonitorOnlyForChanges() throws Exception {
+    start("", UnaryOperator.identity());
+    FileSpec file =
+        FileSpec.of(dir.resolve("cfg"), new HaproxyRenderer(HaproxySettings.builder().build()))
+            .live(updater)
+            .build();
+    updater = (HaproxyUpdater) file.live().orElseThrow();
+    update(servers);
+    RequestMonitor monitor = new RequestMonitor(System.getLogger("test"));
+    List<Integer> problems = new ArrayList<>();
+    List<Integer> impaired = new ArrayList<>();
+    List<Integer> failovers = new ArrayList<>();
+    Reactions reactions = new Reactions(() -> 0, () -> {});
+    reactions.add("problems", Duration.ZERO, () -> problems.add(monitor.problems().size()));
+    reactions.add("impaired", Duration.ZERO, () -> impaired.add(monitor.impaired().size()));
+    reactions.add(
+        "failovers",
+        Duration.ZERO,
+        () ->
+            failovers.add(
+                monitor.failoverProblems(Set.copyOf(snapshot(servers).view().all())).size()));
+    monitor.start(List.of(file), suspect -> {});
+    try {
+      long unused = reactions.run();
+      faulty.respondWith(500);
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> {
+                for (int i = 0; i < PER_SECOND; i++) {
+                  assertThat(TestWebServer.get(port, "/")).isNotNull();
+                }
+                int polls = failovers.size();
+                long unusedDelay = reactions.run();
+                time.addAndGet(Duration.ofSeconds(failovers.size() - polls).toNanos());
+                return problems.contains(1) && impaired.contains(1);
+              });
+    } finally {
+      monitor.stop();
+    }
+    assertThat(problems).containsExactly(0, 1);
+    assertThat(impaired).containsExactly(0, 1);
   }
 }

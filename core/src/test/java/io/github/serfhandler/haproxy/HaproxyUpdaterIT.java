@@ -313,6 +313,43 @@ class HaproxyUpdaterIT {
     assertThat(get("/")).isEqualTo(one.host());
   }
 
+  /** Updates until the updater reuses its result instead of reading all servers. */
+  private Result settle(Snapshot snapshot) throws Exception {
+    Awaitility.await()
+        .untilAsserted(() -> assertThat(live.update(snapshot)).isSameAs(live.update(snapshot)));
+    return live.update(snapshot);
+  }
+
+  @Test
+  void noticesEachChangeInTheFirstUpdateAfterAnIdlePeriod() throws Exception {
+    Snapshot snapshot = HaproxySnapshots.of(unchecked(one));
+    assertThat(settle(snapshot).done()).isEmpty();
+    command("set server %s weight 7", one);
+    assertThat(done(live.update(snapshot))).isEqualTo("weight");
+
+    assertThat(settle(snapshot).done()).isEmpty();
+    haproxy.kill();
+    haproxy.restart();
+    assertThat(done(live.update(snapshot))).contains("ready");
+
+    assertThat(settle(snapshot).needsReload()).isFalse();
+    write(HaproxySnapshots.mixed());
+    assertThat(live.update(snapshot).needsReload()).isTrue();
+  }
+
+  @Test
+  void reportsACheckThatFailsAfterAnIdlePeriod() throws Exception {
+    Snapshot snapshot = HaproxySnapshots.of(at(one));
+    assertThat(settle(snapshot).unreached()).isEmpty();
+    one.close();
+    command("set server %s health down", one);
+    assertThat(live.update(snapshot).again()).contains(Duration.ofSeconds(1));
+    assertThat(unreached(snapshot)).isEmpty();
+    time.addAndGet(Duration.ofSeconds(5).toNanos());
+    assertThat(unreached(snapshot)).isEqualTo("[n1]");
+    assertThat(settle(snapshot).unreached()).hasSize(1);
+  }
+
   @Test
   void timesOutOnASocketThatDoesNotRespond() throws Exception {
     Path path = dir.resolve("f");

@@ -10,7 +10,7 @@ record RequestModule(Context context) implements AgentModule {
   public void register(Registry registry) {
     RequestMonitor monitor = context.state().requests();
     registry.lifecycle.add(Part.FILES, monitor::stop);
-    registry.report(Duration.ZERO, monitor::problems);
+    registry.report("requests", Duration.ZERO, monitor::problems);
     registry.metrics.add(monitor::collect);
     context.state().cluster().reach().watchRequests(monitor::impaired);
     context.state().problems().disprovedBy(monitor::disproves);

@@ -102,10 +102,13 @@ final class InstanceTraffic {
     if (ended > 0 || waiting == 0) {
       quietSince = now;
     }
+    long waitedBefore = waiting;
     waiting = Math.max(0, Math.min(sample.open(), waiting + sample.started() - ended));
     RequestCounts counts =
         isSilent(now) ? new RequestCounts(0, 0, 0, sample.started()) : sample.ended();
-    history.add(counts.plus(new RequestCounts(0, 0, 0, 0, 0, waiting * millis)), now);
+    long skippedMillis = Math.min(waitedBefore, waiting) * sample.skipped() * 1000;
+    history.add(
+        counts.plus(new RequestCounts(0, 0, 0, 0, 0, waiting * millis + skippedMillis)), now);
   }
 
   String alias() {
