@@ -45,6 +45,20 @@ def resolve(server: str, name: str) -> list[str]:
     return [socket.inet_ntoa(address) for (address,) in struct.iter_unpack("12x4s", records)]
 
 
+def process_stats() -> dict[int, list[str]]:
+    """Returns the fields of /proc/PID/stat that follow the name, for each process."""
+    stats = {}
+    for path in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # The process has ended.
+            stats[int(path.name)] = (path / "stat").read_text().rpartition(")")[2].split()
+    return stats
+
+
+def family(pid: int, stats: dict[int, list[str]]) -> list[int]:
+    """Returns a process and its descendants."""
+    return [pid, *(one for child, fields in stats.items() if int(fields[1]) == pid for one in family(child, stats))]
+
+
 class Cluster:
     """The processes and files of all nodes."""
 
@@ -94,13 +108,12 @@ class Cluster:
         return [process for (node, _), process in self.processes.items() if node in wanted]
 
     def cpu_millis(self) -> dict[int, int]:
-        """Returns the CPU time of each running process by its ID."""
-        times = {}
-        for process in self.processes.values():
-            if process.poll() is None:
-                fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
-                times[process.pid] = (int(fields[11]) + int(fields[12])) * 1000 // os.sysconf("SC_CLK_TCK")
-        return times
+        """Returns the CPU time of each running process and its descendants, by its ID."""
+        stats = process_stats()
+        return {
+            pid: sum(int(ticks) for one in family(pid, stats) for ticks in stats[one][11:15]) * 1000 // os.sysconf("SC_CLK_TCK")
+            for pid in (process.pid for process in self.processes.values() if process.poll() is None)
+        }
 
     def converge(self, nodes: int) -> None:
         """Waits until each of the first nodes shows the instances of exactly those nodes."""
