@@ -1,13 +1,13 @@
 package io.github.serfhandler.history;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.github.serfhandler.cluster.ReactiveWorker;
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.ReactiveWorker;
 import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;

@@ -1,8 +1,5 @@
 package io.github.serfhandler.util;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reactions {
   /** The interval of the safety net. */
-  public static final Duration COMPARISON =
-      Duration.ofMillis(Long.parseLong(System.getenv().getOrDefault("COMPARISON_MS", "30000")));
+  public static final Duration COMPARISON = Duration.ofSeconds(30);
 
   /** How long an event may lag behind its change, and the delay after a task has thrown. */
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
@@ -246,15 +242,6 @@ public final class Reactions {
             .log(
                 System.Logger.Level.INFO,
                 "the periodic comparison found a change without an event: " + name);
-        try {
-          if (System.getenv("REPAIR_LOG") != null)
-            Files.writeString(
-                Path.of(System.getenv("REPAIR_LOG")),
-                name + " " + java.time.LocalTime.now() + "\n",
-                java.nio.file.StandardOpenOption.CREATE,
-                java.nio.file.StandardOpenOption.APPEND);
-        } catch (IOException e) {
-        } // TEMP
       }
       return isUnexplained ? left : LONGEST;
     }

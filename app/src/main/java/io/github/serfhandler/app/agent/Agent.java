@@ -10,7 +10,6 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.util.HeapTrimmer;
-import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.Trigger;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
@@ -78,20 +77,6 @@ final class Agent implements AutoCloseable {
       Modules.start(context, registry);
       discovery = registry.add(new DiscoveryModule(context, registry, wake));
       registry.report("internal errors", Duration.ZERO, this::problems);
-      registry.onDisk.add(
-          "TEMP",
-          Duration.ZERO,
-          () -> {
-            Reactions.pollIn(Registry.SPACING);
-            registry.housekeeping.forEach(Runnable::run);
-          });
-      registry.inMemory.add(
-          "TEMP",
-          Duration.ZERO,
-          () -> {
-            Reactions.pollIn(Registry.SPACING);
-            registry.afterEvaluation.forEach(Runnable::run);
-          });
       // This task is the last, so that its first run has the results of all sources.
       registry.inMemory.add("problems", Duration.ZERO, status::evaluateProblems);
       // Each of these three calls replaces the contributions of the previous agent.

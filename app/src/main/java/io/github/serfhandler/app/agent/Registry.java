@@ -6,6 +6,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.util.ReactiveWorker;
 import io.github.serfhandler.util.Tracked;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,9 +44,6 @@ final class Registry {
   /** The minimum time between two runs of a task that saves or reports the daemon's state. */
   static final Duration SPACING = Duration.ofSeconds(1);
 
-  /** Such a task lets messages and responses leave first. */
-  private static final Duration DELAY = Duration.ofMillis(50);
-
   final Lifecycle lifecycle = new Lifecycle();
 
   /** The sources of metrics, which any thread may call. */
@@ -56,14 +54,6 @@ final class Registry {
 
   /** The receivers of user events, which run on the event thread and must not block. */
   final List<Consumer<UserEvent>> userEvents = new ArrayList<>();
-
-  /** TEMP: polled every second. Use {@link #onDisk}. */
-  final List<Runnable> housekeeping = new ArrayList<>();
-
-  final List<Runnable> afterHousekeeping = housekeeping;
-
-  /** TEMP: polled every second. Use {@link #inMemory}. */
-  final List<Runnable> afterEvaluation = new ArrayList<>();
 
   /** The tasks of the main thread, which may wait for the disk. */
   final Reactions onDisk;
@@ -78,8 +68,8 @@ final class Registry {
   private final List<Supplier<List<Problem>>> problems = new ArrayList<>();
 
   Registry(Runnable wakeMain, Runnable wakeEvaluation) {
-    onDisk = new Reactions(System::nanoTime, DELAY, wakeMain);
-    inMemory = new Reactions(System::nanoTime, DELAY, wakeEvaluation);
+    onDisk = new Reactions(System::nanoTime, ReactiveWorker.DELAY, wakeMain);
+    inMemory = new Reactions(System::nanoTime, ReactiveWorker.DELAY, wakeEvaluation);
   }
 
   /** Registers a module, and returns it for the modules that depend on it. */
@@ -128,28 +118,6 @@ final class Registry {
             Reactions.pollIn(SPACING);
           }
           lasting.set(filter.lasting(found));
-        });
-  }
-
-  /** TEMP: polled every second. */
-  void report(Duration grace, Supplier<List<Problem>> source) {
-    report(
-        "polled",
-        grace,
-        () -> {
-          Reactions.pollIn(SPACING);
-          return source.get();
-        });
-  }
-
-  /** TEMP: polled every second. */
-  void reportFromDisk(Duration grace, Supplier<List<Problem>> source) {
-    reportFromDisk(
-        "polled",
-        grace,
-        () -> {
-          Reactions.pollIn(SPACING);
-          return source.get();
         });
   }
 

@@ -1,8 +1,5 @@
-package io.github.serfhandler.cluster;
+package io.github.serfhandler.util;
 
-import io.github.serfhandler.util.Reactions;
-import io.github.serfhandler.util.Trigger;
-import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 
 /**
