@@ -57,7 +57,9 @@ final class Conjunction {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Conjunction that && Arrays.equals(conditions, that.conditions);
+    return other instanceof Conjunction that
+        && sum == that.sum
+        && Arrays.equals(conditions, that.conditions);
   }
 
   @Override
