@@ -92,6 +92,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** Delay before a value is retried if some nodes did not accept it or were unavailable. */
   private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
 
+  private static final Duration STEP_DELAY = Duration.ofSeconds(1);
   private static final String FOLLOWING = "following";
 
   private final ConfigSource source;
@@ -228,6 +229,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     Feed feed = new Feed(true);
     SourceListing listing = source.list(feed);
     end(listing, feed);
+    requestStep();
     long end = nanoTime.getAsLong();
     isWatching = true;
     try {
@@ -319,6 +321,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         last.keySet().removeAll(retainLost(deleted));
       }
       compare(last.values(), this);
+      requestStep();
     }
 
     @Override
@@ -665,6 +668,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     snapshot.put(update.key(), SourceValue.published(update.version(), order));
     Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
     Set<Key> unused = apply(List.of(signed), new Feed(false));
+    requestStep();
   }
 
   @Override
@@ -683,6 +687,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
               Decision.of(Outcome.LEFT_OUT, SourceComparison.rolloutFailure(key, reason)),
               feed);
     }
+    requestStep();
   }
 
   private void published(Update update, Feed feed) {
@@ -710,6 +715,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   public void changed(Key key, Version version, String order) {
     if (version.deleted() && snapshot.isRetained(key)) {
       snapshot.remove(key);
+      requestStep();
     }
     SourceValue value = snapshot.value(key);
     if (SourceValue.ELSEWHERE.equals(value)) {
@@ -756,6 +762,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       log.resolved("keys");
     } catch (StoreException e) {
       log.problem("keys", String.valueOf(e.getMessage()));
+      requestStep();
     }
   }
 
@@ -798,5 +805,11 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   private void count(String counter) {
     counters.merge(counter, 1L, Long::sum);
+    requestStep();
+  }
+
+  /** Lets the worker save the state and plan the rechecks, once for a series of changes. */
+  private void requestStep() {
+    worker.signalWithin(STEP_DELAY.toNanos());
   }
 }

@@ -17,6 +17,7 @@ import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
@@ -49,7 +50,6 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   /** Prefix of the state of a source that cannot be read. The reason follows it. */
   public static final String FAILING = "failing: ";
 
-  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long STATUS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long GRACE_MILLIS = 2000;
 
@@ -130,6 +130,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   @Override
   public void passed(PassResult result) {
     products.set(result.snapshot().catalog().products());
+    worker.signalWithin(STATUS_INTERVAL_NANOS);
     if (!started) {
       started = true;
       worker.start("publish", this::publish, log);
@@ -140,12 +141,17 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   /** Does what is due, and returns the nanoseconds until the next call. */
   private long publish() throws InterruptedException {
-    long wait = POLL_NANOS;
+    long wait = Reactions.COMPARISON.toNanos();
     for (SourceWatcher watcher : watchers) {
       wait = watcher.recheck(wait);
     }
+    long untilStatus = nextStatus - System.nanoTime();
+    if (untilStatus > 0) {
+      return Math.min(wait, untilStatus);
+    }
+    nextStatus = System.nanoTime() + STATUS_INTERVAL_NANOS;
     writeFiles();
-    return wait;
+    return statusFile.isWritten() ? wait : Math.min(wait, STATUS_INTERVAL_NANOS);
   }
 
   /**
@@ -208,11 +214,6 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   }
 
   private void writeFiles() {
-    long now = System.nanoTime();
-    if (now - nextStatus < 0) {
-      return;
-    }
-    nextStatus = now + STATUS_INTERVAL_NANOS;
     watchers.forEach(SourceWatcher::save); // A deletion is saved only after it has been published.
     statusFile.writeStatus(
         JsonObject.builder()
@@ -268,7 +269,6 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    nextStatus = System.nanoTime();
     writeFiles();
   }
 }
