@@ -77,7 +77,7 @@ final class ConfigLock {
    * lock.
    */
   void markChange() {
-    // If this fails, other processes find the change with their next scan.
+    // If this fails, other processes find the change through its file event.
     boolean unused =
         file.toFile().setLastModified(Math.max(lastChange() + 1, System.currentTimeMillis()));
   }

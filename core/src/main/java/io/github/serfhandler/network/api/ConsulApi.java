@@ -145,10 +145,7 @@ public final class ConsulApi implements AutoCloseable {
         .whenComplete((version, error) -> queries.decrementAndGet());
   }
 
-  /**
-   * Triggers an immediate scan for configuration changes, which otherwise runs every 5 s. Does not
-   * block.
-   */
+  /** Applies the configuration changes that have been found. Does not block. */
   public void configurationChanged() {
     keyView.changed();
   }
