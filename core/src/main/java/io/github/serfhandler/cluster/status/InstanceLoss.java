@@ -10,7 +10,8 @@ import java.util.List;
  *
  * <p>An instance is intact if it is healthy, or out of rotation on purpose. Instances are counted,
  * because they may return with another ID or port. An additional instance that comes and goes, as
- * in a blue-green deployment, is no loss, and neither is one that is drained and then removed.
+ * in a blue-green deployment or a short job, is no loss, and neither is one that is drained and
+ * then removed.
  */
 final class InstanceLoss {
   private long expected;
@@ -36,8 +37,11 @@ final class InstanceLoss {
     total = states.size();
     drained = nextDrained;
     unhealthy = nextUnhealthy;
-    intact = total - unhealthy - Collections.frequency(states, InstanceState.STARTING);
-    expected = Math.max(expected, Math.min(1, intact));
+    long nextIntact = total - unhealthy - Collections.frequency(states, InstanceState.STARTING);
+    if (total > 0 && nextIntact == 0) {
+      expected = Math.max(expected, Math.min(1, intact));
+    }
+    intact = nextIntact;
     if (intact + retired >= expected) {
       since = 0;
     } else if (since == 0) {

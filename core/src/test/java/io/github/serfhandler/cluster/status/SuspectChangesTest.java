@@ -159,6 +159,14 @@ class SuspectChangesTest {
   }
 
   @Test
+  void ignoresAServiceThatComesAndGoesAfterTheChange() throws InterruptedException {
+    publish(2, "other");
+    see("", UP + ",shop/job:81");
+    see("", UP);
+    assertThat(report()).isEmpty();
+  }
+
+  @Test
   void ignoresDrainsAndReplacedInstances() throws InterruptedException {
     publish(2, "other");
     see("", UP + ",shop/web:81");
