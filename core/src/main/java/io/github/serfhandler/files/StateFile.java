@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Reactions;
 import java.io.IOException;
@@ -111,6 +112,7 @@ public final class StateFile {
 
   /** Writes a status object with the ID of this process added, without fsync. */
   public void writeStatus(JsonObject.Builder status) {
+    FileEvents.track(file); // The task restores the file if it is deleted.
     JsonObject now = status.build();
     if (Objects.equals(now, lastStatus) && !isFailing && file.toFile().exists()) {
       return;

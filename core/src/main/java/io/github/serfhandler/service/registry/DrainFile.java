@@ -16,6 +16,7 @@ import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainedServices.Drain;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.FileLock;
+import io.github.serfhandler.util.Reactions;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -82,6 +83,7 @@ final class DrainFile {
       return Optional.empty();
     }
     version = found;
+    Reactions.resultChanged();
     isDamaged = false;
     boolean wasKnown = isKnown;
     isKnown |= found.exists();
@@ -121,6 +123,8 @@ final class DrainFile {
   /** Returns the fields of a damaged file that can still be parsed. Each has its own line. */
   private Optional<Map<String, String>> recover(String text) {
     isDamaged = true;
+    Reactions.dueIn(0); // The next refresh repairs the file.
+
     Map<String, String> texts = new TreeMap<>();
     for (String line : text.split(",?\n", -1)) {
       try {

@@ -34,6 +34,7 @@ import io.github.serfhandler.service.tags.TagPlan;
 import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -1723,6 +1724,20 @@ class LocalServicesTest {
     Files.delete(obstacle);
     node.refresh();
     assertThat(open(conf).services()).allMatch(ServiceState::drained);
+  }
+
+  @Test
+  void repairsADamagedFileWithoutAnotherEvent(@TempDir Path folder) throws IOException {
+    LocalServices node = open(folder);
+    node.registrar().register(web(8080));
+    node.drainer().drain("shop/web:8080");
+    node.save();
+    Path file = Files.writeString(folder.resolve(".serf-handler/drained.json"), "junk");
+    Reactions tasks = new Reactions(() -> 0, () -> {});
+    tasks.add("refresh", Duration.ofSeconds(1), node::refresh);
+    assertThat(tasks.run()).isZero();
+    assertThat(tasks.run()).isPositive();
+    assertThat(file).content().contains("shop/web:8080");
   }
 
   @Test
