@@ -6,6 +6,7 @@ import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.Reactions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,6 +61,7 @@ public final class Programs
   private final List<PackagedProgram> started = new ArrayList<>();
   private @Nullable Path folder;
   private boolean forClass;
+  private boolean forbidsRepairs;
 
   /**
    * Returns the temporary folder. It is created lazily because JUnit also instantiates this
@@ -277,9 +279,25 @@ public final class Programs
 
   @Override
   public void afterEach(ExtensionContext context) {
+    List<String> repairs = forbidsRepairs ? repairs() : List.of();
     if (!forClass) {
       close();
     }
+    assertThat(repairs).as("changes that only the periodic comparison found").isEmpty();
+  }
+
+  /** Returns an extension that fails a test if a daemon has missed an event (ADR 3). */
+  public static Programs withoutRepairs() {
+    Programs programs = new Programs();
+    programs.forbidsRepairs = true;
+    return programs;
+  }
+
+  private synchronized List<String> repairs() {
+    return started.stream()
+        .flatMap(one -> one.err().lines())
+        .filter(line -> line.contains(Reactions.REPAIR_MESSAGE))
+        .toList();
   }
 
   @Override

@@ -31,6 +31,10 @@ public final class Reactions {
   /** The interval of the safety net. */
   public static final Duration COMPARISON = Duration.ofSeconds(30);
 
+  /** The start of the log line for a repair. */
+  public static final String REPAIR_MESSAGE =
+      "the periodic comparison found a change without an event: ";
+
   /** How long an event may lag behind its change, and the delay after a task has thrown. */
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
@@ -239,9 +243,7 @@ public final class Reactions {
         isUnexplained = false;
         REPAIRS.merge(name, 1L, Long::sum);
         System.getLogger(Reactions.class.getPackageName())
-            .log(
-                System.Logger.Level.INFO,
-                "the periodic comparison found a change without an event: " + name);
+            .log(System.Logger.Level.INFO, REPAIR_MESSAGE + name);
       }
       return isUnexplained ? left : LONGEST;
     }
