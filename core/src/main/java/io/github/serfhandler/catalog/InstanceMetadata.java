@@ -10,9 +10,11 @@ import io.github.serfhandler.util.Addresses;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The details that an application has registered for a service instance, other than its address and
@@ -236,5 +238,23 @@ public record InstanceMetadata(
       return value >= 0 && value <= max ? value : other;
     }
     return other;
+  }
+
+  // Written out, because linking the generated methods would slow down each start.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return this == other
+        || (other instanceof InstanceMetadata that
+            && labels.equals(that.labels)
+            && taggedAddresses.equals(that.taggedAddresses)
+            && weights.equals(that.weights)
+            && isWarning == that.isWarning
+            && listing.equals(that.listing)
+            && checks.equals(that.checks));
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(labels, taggedAddresses, weights, isWarning, listing, checks);
   }
 }
