@@ -357,7 +357,8 @@ public final class ProductNodes {
       others.removeIf(node -> tagged.contains(node) || (!statuses.isEmpty() && isEphemeral(node)));
       Set<String> skipped = new HashSet<>(serfOnly());
       skipped.retainAll(others);
-      if (!untagged.containsKey(product)) {
+      // An earlier call needed no search if a permanent node happened to respond first.
+      if (!untagged.containsKey(product) || survey.equals(Answers.NONE)) {
         survey = askOnly("", others, Duration.ZERO);
       }
       Set<String> found = surveyedHolders(product);
