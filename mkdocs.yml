@@ -1,15 +1,15 @@
-# The documentation site, which scripts/site builds from docs/. It must work with MkDocs and Material for MkDocs
+# The documentation site, which scripts/docs/site builds from docs/. It must work with MkDocs and Material for MkDocs
 # as Debian 12 and Debian 13 package them. The hooks add the navigation and the URL of the repository.
 site_name: serf-handler
 site_description: Service discovery, health checks and configuration for a Serf cluster
 site_url: !ENV [SITE_URL, '']
 site_dir: target/site
 hooks:
-  - scripts/mkdocs/hooks.py
+  - scripts/docs/mkdocs/hooks.py
 
 theme:
   name: material
-  custom_dir: scripts/mkdocs/theme
+  custom_dir: scripts/docs/mkdocs/theme
   logo: img/logo.svg
   favicon: img/logo.svg
   # The default fonts come from Google's servers.

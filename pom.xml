@@ -53,7 +53,7 @@
     <!-- JUnit tag expressions that select the tests of a tier; see ./test. An empty one selects all tests. -->
     <unit.tags/>
     <integration.tags/>
-    <!-- How many test classes run at once; 1C is one per core. scripts/testing.sh also considers the memory. -->
+    <!-- How many test classes run at once; 1C is one per core. scripts/testing/testing.sh also considers the memory. -->
     <unit.forks>1C</unit.forks>
     <integration.forks>1C</integration.forks>
     <!-- When the sources and the Javadoc are built. The launcher and ./test stop before this phase. -->
@@ -435,7 +435,7 @@
         <googlejavaformat.version>1.30.0</googlejavaformat.version>
       </properties>
     </profile>
-    <!-- Runs the integration tests. scripts/testing.sh sets the variable for ./test and ./faults. -->
+    <!-- Runs the integration tests. scripts/testing/testing.sh sets the variable for ./test and ./faults. -->
     <profile>
       <id>integration</id>
       <activation>

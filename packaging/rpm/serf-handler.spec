@@ -41,30 +41,30 @@ id serf-handler >/dev/null 2>&1 ||
 %posttrans
 # The old version has opened all its jars and runs on until here.
 [ -d /var/lib/serf-handler ] || install -d -o serf-handler -g serf-handler /var/lib/serf-handler
-/usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
-/usr/libexec/serf-handler/scripts/keep-serf || :
+/usr/libexec/serf-handler/scripts/runtime/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
+/usr/libexec/serf-handler/scripts/runtime/keep-serf || :
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
   # Updates the Serf agent of init or join for its next start, without restarting it.
   [ ! -e /etc/serf/serf-handler.json ] || serf-handler prepare-serf >/dev/null || :
   # See %%preun.
-  if /usr/libexec/serf-handler/scripts/local-serf info 2>/dev/null | grep -q serf_handler; then /usr/libexec/serf-handler/scripts/local-serf tags -delete serf_handler >/dev/null || :; fi
+  if /usr/libexec/serf-handler/scripts/runtime/local-serf info 2>/dev/null | grep -q serf_handler; then /usr/libexec/serf-handler/scripts/runtime/local-serf tags -delete serf_handler >/dev/null || :; fi
   systemctl try-restart serf-handler.service 'serf-handler-watch*' 'serf-handler-directory*' || :
 fi
 
 %transfiletriggerin -- /usr/lib/jvm
 # After an update of Java.
-/usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
+/usr/libexec/serf-handler/scripts/runtime/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
 
 %transfiletriggerpostun -- /usr/lib/jvm
 # After the removal of a Java.
-/usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
+/usr/libexec/serf-handler/scripts/runtime/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
 
 %preun
 if [ "$1" = 0 ]; then
   [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now serf-handler.service || :
   # Else serf-handler status on other nodes would go on missing it here.
-  /usr/libexec/serf-handler/scripts/local-serf tags -set serf_handler=removed -delete config_peer >/dev/null 2>&1 || :
+  /usr/libexec/serf-handler/scripts/runtime/local-serf tags -set serf_handler=removed -delete config_peer >/dev/null 2>&1 || :
   # systemd ignores the failure of a command that begins with "-".
   units=$(grep -Els '^Exec[A-Za-z]*=([^-].*)?serf-handler ' /etc/systemd/system/*.service /etc/systemd/system/*.d/*.conf | paste -sd ' ')
   [ -z "$units" ] || echo "serf-handler: remove its commands from these units, which fail without it at their next start: $units" >&2

@@ -21,7 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Runs the commands that must start quickly against a {@link CannedAgent}, so that the JVM can
  * record the classes they load in a class archive. Their input comes from {@code
- * scripts/make-archive}. Exits with status 1 if the training fails.
+ * scripts/runtime/make-archive}. Exits with status 1 if the training fails.
  */
 final class TrainingRun {
   /** The everyday commands, which run against a daemon in another process. */

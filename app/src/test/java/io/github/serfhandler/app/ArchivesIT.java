@@ -92,7 +92,7 @@ class ArchivesIT {
   }
 
   private void assertLines(String steps, String... expected) throws IOException {
-    String scripts = "scripts='" + Path.of("..", "scripts").toAbsolutePath() + "'\n";
+    String scripts = "scripts='" + Path.of("../scripts/runtime").toAbsolutePath() + "'\n";
     PackagedProgram shell = programs.shell(folder, scripts + SETUP + steps);
     assertThat(shell.status()).as(shell.err()).isZero();
     assertThat(shell.out().lines()).containsExactly(expected);

@@ -199,7 +199,7 @@ class TrainingIT {
             .withTag("svc", "product1/web:80"));
   }
 
-  /** Returns the classes that {@code scripts/make-archive} loads for a command. */
+  /** Returns the classes that {@code scripts/runtime/make-archive} loads for a command. */
   private Set<String> training(String command) throws IOException {
     if (TRAINED.isEmpty()) {
       List<String> java = Programs.command();
@@ -220,7 +220,7 @@ class TrainingIT {
           """
               .formatted(java.get(0), folder, jar));
       assertThat(bin.resolve("java").toFile().setExecutable(true)).isTrue();
-      String script = Path.of("..", "scripts", "make-archive").toAbsolutePath().toString();
+      String script = Path.of("../scripts/runtime/make-archive").toAbsolutePath().toString();
       List<String> arguments = List.of(script, target.toString(), folder.toString(), "17", "test");
       PackagedProgram program = programs.run(child -> child.command(arguments));
       assertThat(program.status()).as(program.err()).isZero();

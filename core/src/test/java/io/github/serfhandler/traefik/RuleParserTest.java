@@ -19,7 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares rules with what real Traefik matched, as {@code scripts/traefik-rules} recorded it. */
+/**
+ * Compares rules with what real Traefik matched, as {@code scripts/testing/traefik-rules} recorded
+ * it.
+ */
 class RuleParserTest {
   private static final JsonObject RECORDING = recording();
   private static final List<Sample> SAMPLES =

@@ -45,7 +45,7 @@ public final class IncludedSerf {
     }
     if (!isDryRun) {
       ProgramResult result =
-          machine.programs().run(List.of(HOME.resolve("scripts/keep-serf").toString()));
+          machine.programs().run(List.of(HOME.resolve("scripts/runtime/keep-serf").toString()));
       if (!result.succeeded()) {
         throw new FailedException(
             "cannot copy the included Serf to %s: %s; correct that, and run this command again"

@@ -46,12 +46,12 @@ final class HostNetwork implements AutoCloseable {
   }
 
   /**
-   * Connects two bridges through {@code scripts/slow-link}.
+   * Connects two bridges through {@code scripts/testing/slow-link}.
    *
    * @param dropped an existing file that selects the packets to drop, as that script describes
    */
   void linkWithDelay(String bridge, String other, Duration roundTrip, Path dropped) {
-    String script = Path.of("../scripts/slow-link").toAbsolutePath().toString();
+    String script = Path.of("../scripts/testing/slow-link").toAbsolutePath().toString();
     bridges
         .where("true </dev/net/tun", "may not make TAP devices here")
         .start(

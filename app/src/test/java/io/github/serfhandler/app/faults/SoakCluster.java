@@ -30,7 +30,8 @@ final class SoakCluster implements AutoCloseable {
   private static final Duration ROUND_TRIP = Duration.ofMillis(20);
   private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
 
-  private static final Path FLAGS_SCRIPT = Path.of("../scripts/archive.sh").toAbsolutePath();
+  private static final Path FLAGS_SCRIPT =
+      Path.of("../scripts/runtime/archive.sh").toAbsolutePath();
   private static final String KEYRING = "[\"c29hay10ZXN0LWtleS0xNg==\"]";
 
   /** The program that reads shop/db fails with a value that contains "bad". */

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass
 @ValueSource(strings = {"fifth", "sixth", "seventh"})
 class FrozenNodeFilesTest {
-  private static final String KEEP_SERF = IncludedSerf.HOME + "/scripts/keep-serf";
+  private static final String KEEP_SERF = IncludedSerf.HOME + "/scripts/runtime/keep-serf";
 
   private final Path frozen;
   private final boolean isFifth;

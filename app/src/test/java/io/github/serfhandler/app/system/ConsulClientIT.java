@@ -40,7 +40,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Replays the requests that {@code scripts/check-clients} has recorded from real Consul clients.
+ * Replays the requests that {@code scripts/checks/check-clients} has recorded from real Consul
+ * clients.
  *
  * <p>A response must have the recorded status, Consul headers, fields and types, and may have more.
  * A blocking query must wait, and return the next change with a higher index. curl sends the
@@ -135,11 +136,11 @@ class ConsulClientIT {
 
   @Test
   void theManualListsTheRecordedResults() throws IOException {
-    PackagedProgram table = PROGRAMS.shell(Path.of(".."), "scripts/check-clients --table");
+    PackagedProgram table = PROGRAMS.shell(Path.of(".."), "scripts/checks/check-clients --table");
 
     assertThat(table.status()).as("%s", table).isZero();
     assertThat(Files.readString(Path.of("../docs/how-to/use-consul-clients.md")))
-        .as("the table that scripts/check-clients --table prints")
+        .as("the table that scripts/checks/check-clients --table prints")
         .contains("\n\n" + table.out() + "\n");
   }
 

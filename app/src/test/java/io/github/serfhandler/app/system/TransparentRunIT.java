@@ -56,10 +56,14 @@ class TransparentRunIT {
   /** Lays out an installation, so that the launcher builds nothing. */
   @BeforeEach
   void install() throws IOException {
-    Path install = Files.createDirectories(folder.resolve("install/scripts")).getParent();
+    Path install = folder.resolve("install");
+    Files.createDirectories(install.resolve("scripts/runtime"));
     for (String file :
         List.of(
-            "serf-handler", "scripts/environment.sh", "scripts/archive.sh", "scripts/program.sh")) {
+            "serf-handler",
+            "scripts/runtime/environment.sh",
+            "scripts/runtime/archive.sh",
+            "scripts/runtime/program.sh")) {
       Files.copy(Path.of("..", file), install.resolve(file), COPY_ATTRIBUTES);
     }
     Files.copy(Path.of("target/serf-handler.jar"), install.resolve("serf-handler.jar"));

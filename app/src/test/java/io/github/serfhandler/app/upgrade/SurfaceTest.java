@@ -87,7 +87,9 @@ class SurfaceTest {
         .forEach(former -> today.add("variable " + former.name()));
     addMatches(Path.of("..", "serf-handler"), "\\$\\{(SERF_HANDLER_[A-Z_]+)", "variable ");
     addMatches(
-        Path.of("..", "scripts/environment.sh"), "\\$\\{(SERF_HANDLER_[A-Z_]+)", "variable ");
+        Path.of("..", "scripts/runtime/environment.sh"),
+        "\\$\\{(SERF_HANDLER_[A-Z_]+)",
+        "variable ");
     addMatches(
         Path.of("..", "packaging/container/entrypoint"),
         "\\$\\{(SERF_HANDLER_[A-Z_]+)",

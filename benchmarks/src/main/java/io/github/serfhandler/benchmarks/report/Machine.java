@@ -19,7 +19,7 @@ public final class Machine {
   public static JsonObject describe() throws IOException, InterruptedException {
     return JsonObject.builder()
         .put("date", LocalDate.now(ZoneOffset.UTC).toString())
-        .put("commit", firstLine("scripts/measured-commit"))
+        .put("commit", firstLine("scripts/testing/measured-commit"))
         .put(
             "machine",
             "%d cores, %s, %s, Linux %s"

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The shell script that started this JVM and waits for it; see {@code scripts/program.sh}. If Java
- * was started directly, this process stands in for the launcher. Stateless.
+ * The shell script that started this JVM and waits for it; see {@code scripts/runtime/program.sh}.
+ * If Java was started directly, this process stands in for the launcher. Stateless.
  *
  * <p>The launcher has the process ID and the original environment that the caller gave to {@code
  * run} or {@code once}. It either replaces itself with the program or relays signals.

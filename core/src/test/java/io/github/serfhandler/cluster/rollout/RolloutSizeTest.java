@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class RolloutSizeTest {
   private static final Path FILE = Path.of("..", "docs", "rollout.csv");
   private static final String COMMAND =
-      "./test RolloutSizeTest -Dregenerate && scripts/convergence-plot";
+      "./test RolloutSizeTest -Dregenerate && scripts/docs/convergence-plot";
 
   /**
    * All cluster sizes in the file. The larger sizes are not tested, because they take about two

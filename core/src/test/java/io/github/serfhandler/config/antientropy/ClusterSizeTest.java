@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClusterSizeTest {
   private static final Path FILE = Path.of("..", "docs", "convergence.csv");
   private static final String COMMAND =
-      "./test ClusterSizeTest -Dregenerate && scripts/convergence-plot";
+      "./test ClusterSizeTest -Dregenerate && scripts/docs/convergence-plot";
 
   /**
    * The cluster sizes in the CSV file. The larger sizes take most of a minute to simulate and are

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a command detects its systemd unit. {@code scripts/check-units} runs the commands in a
- * real unit.
+ * Tests how a command detects its systemd unit. {@code scripts/checks/check-units} runs the
+ * commands in a real unit.
  */
 class UnitCommandTest {
   @Test

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the input and the machines that {@code init} and {@code join} refuse before they use the
- * network or run a program. {@code scripts/check-cluster} tests the rest under systemd.
+ * network or run a program. {@code scripts/checks/check-cluster} tests the rest under systemd.
  */
 class SetupRefusalsTest {
   private static final String TOKEN =
