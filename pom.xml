@@ -7,7 +7,7 @@
 
   <groupId>io.github.serfhandler</groupId>
   <artifactId>serf-handler-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>serf-handler</name>
   <description>Service discovery and configuration files from a Serf cluster</description>
