@@ -221,7 +221,7 @@ public final class Metrics implements SnapshotListener {
     for (Verdict.Status status : Verdict.Status.values()) {
       out.gauge(
           "serf_handler_instances",
-          "Instances of the services that this node sees, by state.",
+          "Instances by state; alive means healthy, and others can also be in rotation.",
           (double) all.stream().filter(one -> one.status() == status).count(),
           "product",
           product,
