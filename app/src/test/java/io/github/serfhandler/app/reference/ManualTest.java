@@ -73,6 +73,29 @@ class ManualTest {
     assertThat(Files.readString(INDEX)).contains(links);
   }
 
+  /** DocsIT and check-cluster run only the README's copy. */
+  @Test
+  void homePageShowsTheExamplesOfTheReadme() throws IOException {
+    assertThat(codeLines(INDEX)).isNotEmpty().isEqualTo(codeLines(Path.of("../README.md")));
+  }
+
+  private static List<String> codeLines(Path page) throws IOException {
+    return matches("(?s)```.*?```", Files.readString(page))
+        .flatMap(String::lines)
+        .filter(line -> !line.startsWith("```"))
+        .toList();
+  }
+
+  @Test
+  void onlyOnePageNamesTheDevelopmentBuilds() throws IOException {
+    for (Path page : pages()) {
+      if (!page.endsWith("upgrade-a-development-build.md")) {
+        String commits = "67d2ff01|5235e92d|4ed53701|5fef9e2d|9a996c1f|d91557dc|6e763fcd";
+        assertThat(matches(commits, Files.readString(page))).as(page.toString()).isEmpty();
+      }
+    }
+  }
+
   private static List<Path> pages() throws IOException {
     try (Stream<Path> files = Files.walk(DOCS)) {
       return files
