@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +106,7 @@ class ConfigIndexTest {
   }
 
   @Test
+  @Tag("slow")
   void noticesWhatIsEditedInPlaceAmongManyFiles() throws Exception {
     ConfigStore store = store(folder);
     store.apply(update(1, "a"), "test");
@@ -242,6 +244,7 @@ class ConfigIndexTest {
   }
 
   @Test
+  @Tag("slow")
   void examinesOnlyTheWrittenKeyOfALargeProduct() throws Exception {
     store(folder).apply(update(1, "a"), "test");
     for (int i = 0; i < 2100; i++) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -523,6 +524,7 @@ class ConfigRecordTest {
   }
 
   @Test
+  @Tag("slow")
   void readsALongHeadAndKeepsNoOtherFiles() throws Exception {
     String origin = "\u2028".repeat(200);
     for (int version = 0; version < 120; version++) {

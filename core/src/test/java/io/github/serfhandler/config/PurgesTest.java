@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -166,6 +167,7 @@ class PurgesTest {
   @ParameterizedTest
   @MethodSource("seeds")
   @ValueSource(ints = 370) // A rolled-back key whose history file and value file are both damaged.
+  @Tag("slow")
   void erasesAllCopiesInAnyOrderAndAfterAnyCrash(int seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     scatter(random);

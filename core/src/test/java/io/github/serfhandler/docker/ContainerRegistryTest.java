@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -171,6 +172,7 @@ class ContainerRegistryTest {
   }
 
   @Test
+  @Tag("slow")
   void largeContainersLeaveSpaceForOrdinaryOnesAndForApplications() {
     for (int i = 1; i <= 5; i++) {
       run(withPorts("large" + i, 30));
@@ -188,6 +190,7 @@ class ContainerRegistryTest {
   }
 
   @Test
+  @Tag("slow")
   void containersEvictOnlyFromAUserWithALargerShare() {
     assertThatThrownBy(() -> registerApplications(300)).hasMessageContaining("the limit is");
     for (int i = 1; i <= 150; i++) {

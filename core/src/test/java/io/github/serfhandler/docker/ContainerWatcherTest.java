@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -324,6 +325,7 @@ class ContainerWatcherTest {
     "/events, 'HTTP/1.0 403 Forbidden\n\n', status 403",
     "/containers/json, 'HTTP/1.0 200 OK\n\n{}', cannot list"
   })
+  @Tag("slow")
   void reportsAndSurvivesAFaultyEngine(String path, String response, String text) {
     add("web", 1);
     engine.replaced.put(path, response);
@@ -335,6 +337,7 @@ class ContainerWatcherTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3 << 20})
+  @Tag("slow")
   void listsAgainAfterAnUnreadableEvent(int length) throws IOException {
     add("first", 1);
     follow("first:1");

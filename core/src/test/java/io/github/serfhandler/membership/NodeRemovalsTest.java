@@ -13,6 +13,7 @@ import io.github.serfhandler.testkit.FakeMember;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -51,6 +52,7 @@ class NodeRemovalsTest {
   }
 
   @Test
+  @Tag("slow")
   void keepsANodeThatFailsAfterAnOldEventUntilItIsRemovedAgain() throws Exception {
     serf.members(WEB);
     receive("web");
@@ -63,6 +65,7 @@ class NodeRemovalsTest {
   }
 
   @Test
+  @Tag("slow")
   void removesAFormerNameThatFailsAfterTheEvent() throws Exception {
     serf.members(WEB);
     receive("web");
@@ -72,6 +75,7 @@ class NodeRemovalsTest {
   }
 
   @Test
+  @Tag("slow")
   void forgetsANodeThatLeavesAfterTheEvent() throws Exception {
     serf.members(WEB);
     receive("web");

@@ -27,6 +27,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,6 +57,7 @@ class ReconnectorTest {
 
   @ParameterizedTest
   @CsvSource({"FAILED, join", "LEAVING, force-leave"})
+  @Tag("slow")
   void broadcastsOnlyWhenTheBudgetAllowsIt(MemberStatus status, String command) throws Exception {
     InetAddress host = InetAddress.getLoopbackAddress();
     try (ServerSocket port = new ServerSocket(0, 50, host)) {

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -161,6 +162,7 @@ class PrometheusRendererTest {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void canBeReadBack(@ForAll(supplier = HostileSnapshots.class) Snapshot snapshot) {
     List<Object> expected = new ArrayList<>();
     snapshot

@@ -114,6 +114,7 @@ class RoundTripTest {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void hostsHaveOneValidLineForEachSlot(@ForAll("views") View view) {
     String text = render(new HostsRenderer(3), view);
     int services = view.products().values().stream().mapToInt(Map::size).sum();

@@ -541,6 +541,7 @@ class ValueFormatTest {
   }
 
   @Test
+  @Tag("slow")
   void limitsMergeKeysBeforeTheyAreExpanded() {
     StringBuilder text = new StringBuilder("a: &a\n");
     for (int i = 0; i < 20_000; i++) {

@@ -182,6 +182,7 @@ class TemplateErrorsTest {
 
   /** Each of several endless templates must be stopped, even if they share one CPU. */
   @Test
+  @Tag("slow")
   void endsSeveralEndlessTemplates() throws Exception {
     Path file =
         Files.writeString(

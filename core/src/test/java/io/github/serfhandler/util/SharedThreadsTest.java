@@ -37,6 +37,7 @@ class SharedThreadsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("slow")
   void slowStepsHoldUpNoOthersAndTheirThreadsEnd(boolean isProgram) throws InterruptedException {
     CountDownLatch begun = new CountDownLatch(30);
     CountDownLatch end = new CountDownLatch(1);

@@ -14,6 +14,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.CharRange;
 import net.jqwik.api.constraints.Chars;
 import net.jqwik.api.constraints.StringLength;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -269,6 +270,7 @@ class SettingsFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"x", "''", "[]", "{}"})
+  @Tag("slow")
   void rejectsAliasesThatGrowExponentially(String value) throws IOException {
     assertThat(problems(bomb("a", value)))
         .containsExactly("conf.yml:1: the aliases expand to more than 4 MiB; use fewer");

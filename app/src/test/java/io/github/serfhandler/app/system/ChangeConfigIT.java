@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Changes a published value as users do, with {@code config set} and {@code config edit}. */
 @Timeout(600)
-@Tag("smoke")
 class ChangeConfigIT {
   private static final String CONTENT =
       "{\"account\": 70000000023456781, \"port\": 5432, \"release\": 1.10}";
@@ -71,6 +70,7 @@ class ChangeConfigIT {
   }
 
   @Test
+  @Tag("smoke")
   void setsMembersOnAllNodes() throws IOException {
     publish("set");
     Run set =

@@ -48,7 +48,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * requests, because Java's clients refuse to send some of the recorded headers.
  */
 @Timeout(600)
-@Tag("smoke")
 class ConsulClientIT {
   private static final Path CLIENTS = Path.of("../compat/clients");
   private static final String KEY = "config/web/greeting";
@@ -145,6 +144,7 @@ class ConsulClientIT {
   }
 
   @Test
+  @Tag("smoke")
   void aServiceLeavesOtherNodesWhenItsHeartbeatEnds() {
     ConfDir conf = new ConfDir(temp.resolve("second"));
     PackagedProgram unused =

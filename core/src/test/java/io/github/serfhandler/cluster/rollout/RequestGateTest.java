@@ -143,6 +143,7 @@ class RequestGateTest {
 
   @ParameterizedTest
   @CsvSource({"22, 36", "36, 22"})
+  @Tag("slow")
   void publishesAGoodValueWhileEjectionsAreUndone(int first, int second) throws Exception {
     for (int delay = 30; delay < 75; delay += 3) {
       start(2, 20);
@@ -201,6 +202,7 @@ class RequestGateTest {
 
   @ParameterizedTest
   @CsvSource({"3, 1, 3", "3, 1, 300", "30, 1, 10", "30, 0.3, 300", "30, 0.15, 300", "3, 0.3, 300"})
+  @Tag("slow")
   void acceptsErrorsFromBeforeTheUpdate(int rate, double errors, int seconds) throws Exception {
     for (int broken : List.of(0, 1, 2)) {
       start(3, rate);
@@ -409,6 +411,7 @@ class RequestGateTest {
   }
 
   @Test
+  @Tag("slow")
   void namesEveryNodeOfABatchThatNeedsSeveralQueries() throws Exception {
     start(200, 100);
     Set<String> named = new HashSet<>();

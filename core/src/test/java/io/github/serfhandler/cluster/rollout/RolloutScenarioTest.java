@@ -164,6 +164,7 @@ class RolloutScenarioTest {
   }
 
   @Test
+  @Tag("slow")
   void aSeedAlwaysGivesTheSameTrace() {
     assertThat(trace(1)).isEqualTo(trace(1)).isNotEqualTo(trace(2));
     assertThat(folder).isEmptyDirectory();

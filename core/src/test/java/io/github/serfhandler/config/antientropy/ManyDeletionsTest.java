@@ -88,6 +88,7 @@ class ManyDeletionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("slow")
   void aKeyDoesNotComeBackFromANodeThatWasDown(boolean pulls) {
     start(5, pulls);
     SimNode away = simulation.nodes.get(4);

@@ -5,6 +5,7 @@ import static io.github.serfhandler.config.antientropy.Simulation.PRODUCT;
 import static io.github.serfhandler.config.antientropy.Simulation.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -27,6 +28,7 @@ class RestartTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 60, 1000})
+  @Tag("slow")
   void aNodeGetsAChangeThatItMissed(int nodes) {
     Simulation simulation = settled(nodes);
     missChange(simulation);

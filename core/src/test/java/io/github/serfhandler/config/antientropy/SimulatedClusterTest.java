@@ -23,6 +23,7 @@ class SimulatedClusterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10, 500})
+  @Tag("slow")
   void costDoesNotDependOnTheSize(int nodes) {
     SimulatedCluster cluster = SimulatedCluster.settled(nodes, 8, nodes);
 

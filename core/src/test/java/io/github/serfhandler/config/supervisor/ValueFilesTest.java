@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -229,6 +230,7 @@ class ValueFilesTest {
   }
 
   @Test
+  @Tag("slow")
   void limitsTheVariablesOfAllKeysTogether() {
     for (String name : List.of("a", "b")) {
       publish("shop/" + name, "{'" + name.repeat(5000) + "': [" + "0,".repeat(999) + "0]}");

@@ -111,6 +111,7 @@ class SchemaTest {
         "{'format':'ipv4','maxLength':3}|'abc'|'abcd'|maxLength",
         "{'unknown':1,'type':'string'}|'a'|1|type",
       })
+  @Tag("slow")
   void validatesAsSpecifiedByTheDraft(String schema, String fits, String not, String keyword)
       throws Exception {
     // The tested schema describes the field x and has its own $id, so that references to the root

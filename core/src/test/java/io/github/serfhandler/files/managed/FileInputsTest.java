@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ class FileInputsTest {
   }
 
   @Test
+  @Tag("slow")
   void followsTemplatesValuesAndEditsAndReportsAFailure() throws IOException {
     Path template = Files.writeString(folder.resolve("a.peb"), "one");
     Path value = Files.createDirectory(folder.resolve("shop")).resolve("db.json");

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ class WriteConflictTest {
   }
 
   @Test
+  @Tag("slow")
   void twoAgentsReloadLessAndLess() {
     FileGroupFixture one = agent("one");
     FileGroupFixture other = agent("other");
@@ -68,6 +70,7 @@ class WriteConflictTest {
 
   /** For example, two clusters share /etc/hosts. */
   @Test
+  @Tag("slow")
   void twoAgentsWithBlocksInOneFileDoNotDisturbEachOther() {
     List<FileGroupFixture> agents =
         Stream.of("east", "west")

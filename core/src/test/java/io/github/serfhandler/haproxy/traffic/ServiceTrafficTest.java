@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -154,6 +155,7 @@ class ServiceTrafficTest {
 
   @ParameterizedTest
   @CsvSource({"3, 0.1", "3, 0.5", "3, 1", "30, 0.9", "30, 1"})
+  @Tag("slow")
   void acceptsLongPollsAlsoAtANewInstance(int rate, double share) {
     SimulatedBalancer balancer = new SimulatedBalancer(3, rate);
     balancer.delays = instance -> share;

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -122,6 +123,7 @@ class ZoneOverloadTest {
 
   @ParameterizedTest
   @EnumSource(Fault.class)
+  @Tag("slow")
   void reportsTheOverloadAndNeitherOscillatesNorDoesHarm(Fault fault) {
     for (Excess excess : List.of(Excess.SHED, Excess.SHORT_QUEUE, Excess.QUEUE)) {
       for (int capacity : List.of(24, 34)) {
@@ -138,6 +140,7 @@ class ZoneOverloadTest {
   /** The failover can do harm here, because the other zone then fails its own clients too. */
   @ParameterizedTest
   @EnumSource(Fault.class)
+  @Tag("slow")
   void reportsAnApplicationThatCollapses(Fault fault) {
     Outcome outcome = run(fault, Excess.COLLAPSE, 24, true);
     assertThat(outcome.switches).isLessThan(5);
@@ -146,6 +149,7 @@ class ZoneOverloadTest {
 
   @ParameterizedTest
   @EnumSource(Excess.class)
+  @Tag("slow")
   void doesNotWarnIfTheOtherZoneHasTheCapacity(Excess excess) {
     assertThat(run(Fault.DOWN, excess, 50, true)).isEqualTo(new Outcome(0, 1, 0));
   }

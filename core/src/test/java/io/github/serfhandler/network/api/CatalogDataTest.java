@@ -119,6 +119,7 @@ class CatalogDataTest {
   }
 
   @Test
+  @Tag("slow")
   void aCatalogThatFollowsRandomChangesEqualsANewOne() {
     Random random = new Random(1);
     List<String> services = List.of("shop/web:80", "shop/web:81,shop/web:80", "blog/db:1", "");

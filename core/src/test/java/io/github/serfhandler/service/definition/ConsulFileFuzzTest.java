@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 class ConsulFileFuzzTest {
@@ -17,6 +18,7 @@ class ConsulFileFuzzTest {
               .split("\\|", -1));
 
   @Property(tries = 5000)
+  @Tag("slow")
   void aDamagedFileIsReadOrRejectedWithALine(
       @ForAll boolean isHcl, @ForAll @IntRange(min = 1, max = 5) int edits, @ForAll Random random) {
     StringBuilder text =

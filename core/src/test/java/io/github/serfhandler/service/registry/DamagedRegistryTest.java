@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +94,7 @@ class DamagedRegistryTest {
         "checks.json",
         "ttl-checks"
       })
+  @Tag("slow")
   void isIntactOrReportedAndNeverInventsAService(String name) throws Exception {
     write("drain-reasons.json", "{\"shop/web1\": \"ticket 17\"}\n");
     write("drain-owners.json", "{\"shop/web1\": \"+1000\"}\n");
@@ -128,6 +130,7 @@ class DamagedRegistryTest {
     "registrations.journal, web9, web8, 1",
     "registrations.journal, .*\\n\\z, '', 1"
   })
+  @Tag("slow")
   void losesOnlyTheDamagedRegistration(String name, String from, String to, int lost)
       throws IOException {
     edit(name, text -> text.replaceFirst(from, to));

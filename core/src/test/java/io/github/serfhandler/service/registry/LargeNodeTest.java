@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +82,7 @@ class LargeNodeTest {
   }
 
   @Test
+  @Tag("slow")
   void recordsAFailedCheckWhileOtherChangesArePostponed(@TempDir Path folder) {
     LocalServices services = new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI));
     services.registrar().register(Services.web(9999, Services.check("c", CheckKind.TCP, "a:1")));
@@ -103,6 +105,7 @@ class LargeNodeTest {
   }
 
   @Test
+  @Tag("slow")
   void combinesFailuresThatFollowEachOtherClosely(@TempDir Path folder) {
     LocalServices services =
         new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI / 1000));
@@ -137,6 +140,7 @@ class LargeNodeTest {
   }
 
   @Test
+  @Tag("slow")
   void theIndexAgreesWithAFullScanAfterEachChange() {
     RegistrationIndex index = new RegistrationIndex();
     Random random = new Random(1);

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +97,7 @@ class OverloadedChecksTest {
     "6, 5, 30, 0",
     "3, 2, 10, 13"
   })
+  @Tag("slow")
   void checksDoNotProlongAnOverload(int size, int interval, int queueLimit, int seed) {
     assertThat(lateFailures(size, interval, queueLimit, new Random(seed))).isZero();
   }
@@ -139,6 +141,7 @@ class OverloadedChecksTest {
     "a crash after an overload, HHH, 0, R, 12000",
     "an overload long ago, HHH, 120, H, 17000"
   })
+  @Tag("slow")
   void removalIsNotDelayed(String name, String before, int pause, String response, int millis) {
     outage(before);
     run(pause);
@@ -173,6 +176,7 @@ class OverloadedChecksTest {
   }
 
   @Test
+  @Tag("slow")
   void aFlappingInstanceWaitsUntilHalfOfTheInstancesAreDown() {
     for (int i = 0; i < 7; i++) {
       outage("FPP");

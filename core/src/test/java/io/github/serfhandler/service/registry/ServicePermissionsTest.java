@@ -36,6 +36,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -234,6 +235,7 @@ class ServicePermissionsTest {
 
   @ParameterizedTest
   @CsvSource({"port, settings root alice", "bob, settings root alice", "alice, settings root"})
+  @Tag("slow")
   void aLocalUserHarmsNobodyElse(String sender, String owners) {
     List<String> others = List.of(owners.split(" ", -1));
     Set<String> before = of(others);

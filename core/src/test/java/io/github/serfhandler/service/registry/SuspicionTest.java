@@ -3,6 +3,7 @@ package io.github.serfhandler.service.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,7 @@ class SuspicionTest {
 
   @ParameterizedTest
   @CsvSource({"F, 4500", "H, 9500"})
+  @Tag("slow")
   void aLastingSuspicionStillFindsAFailureSoon(String response, int millis) {
     node.isSuspected = true;
     node.run(301);
@@ -69,6 +71,7 @@ class SuspicionTest {
   }
 
   @Test
+  @Tag("slow")
   void aBriefFailureEndsQuicklyUnlessItRepeats() {
     for (int i = 0; i < 4; i++) {
       node.run(60);

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +28,7 @@ class UnstableCheckTest {
     "F, 0, false",
     "FFFFFFFFPPPPPPPPPPPP, 10, false"
   })
+  @Tag("slow")
   void reportsOnlyRepeatedFailuresOfAHealthyCheck(String responses, int fall, boolean expected) {
     CheckedNode node = new CheckedNode(Map.of(), fall);
     node.respond(responses);

@@ -7,6 +7,7 @@ import io.github.serfhandler.service.replication.RecordCluster.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,7 @@ class SlowRecordExchangeTest {
   }
 
   @Test
+  @Tag("slow")
   void requestsBackOffIfNoNodeResponds() {
     cluster.loss = 1;
     cluster.isTcpBlocked = true;

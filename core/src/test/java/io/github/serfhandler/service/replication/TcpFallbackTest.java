@@ -11,6 +11,7 @@ import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +55,7 @@ class TcpFallbackTest {
   /** A service record with 5 services fits in a packet, and one with 100 does not. */
   @ParameterizedTest
   @CsvSource({"both,5", "both,100", "requests,5", "requests,100", "responses,5", "responses,100"})
+  @Tag("slow")
   void recordsAndChangesArriveWithoutUdp(String blocked, int services) {
     Peer allowed = blocked.equals("requests") ? owner : blocked.equals("responses") ? reader : null;
     cluster.pathMtu = (from, to) -> from == allowed ? Integer.MAX_VALUE : -1;

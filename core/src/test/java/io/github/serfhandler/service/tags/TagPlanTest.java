@@ -20,6 +20,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -314,6 +315,7 @@ class TagPlanTest {
   }
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void keepsTheLimitSettlesAndLeavesNothingBehind(
       @ForAll("tags") Map<String, String> before,
       @ForAll("services") Map<String, State> first,

@@ -130,6 +130,7 @@ class DirectorySourceTest {
   }
 
   @Test
+  @Tag("slow")
   void noticesWhatIsWrittenInPlaceAmongManyFiles() throws Exception {
     source = source(10_000);
     List<String> changed = new ArrayList<>();

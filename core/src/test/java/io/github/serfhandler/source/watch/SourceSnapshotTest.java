@@ -71,6 +71,7 @@ class SourceSnapshotTest {
   }
 
   @Test
+  @Tag("slow")
   void aNewKeyDoesNotWriteAllKeys() throws IOException {
     for (int i = 0; i < 1000; i++) {
       snapshot.put(key(i), SourceValue.UNKNOWN);

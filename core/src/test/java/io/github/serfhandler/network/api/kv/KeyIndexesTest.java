@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +74,7 @@ class KeyIndexesTest {
   /** With many other keys, the changes go to the journal. */
   @ParameterizedTest
   @ValueSource(ints = {0, 300})
+  @Tag("slow")
   void anIndexRisesExactlyWhenTheResponseChanges(int others) {
     Random random = new Random(others);
     List<String> names = List.of("a", "a/", "a/b", "a/c", "ab", "a/\uffffx", "b");

@@ -47,6 +47,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -308,6 +309,7 @@ class KeyWriterTest {
         "shop/",
         "shop/WORKERS"
       })
+  @Tag("slow")
   void keepsTextAndFlagsInTheFoldersOfAProduct(String name) throws Exception {
     assertThat(put(name + "?cas=0&flags=7", "port: 80\n")).isEqualTo("true");
     assertThat(send("GET", name + "?raw", "").body()).isEqualTo("port: 80\n");
@@ -357,6 +359,7 @@ class KeyWriterTest {
 
   @ParameterizedTest
   @ValueSource(chars = {0, 0x7f, '"'})
+  @Tag("slow")
   void keepsTheLongestValueOfConsulAlsoIfJsonWouldEscapeIt(char escaped) throws Exception {
     String value = String.valueOf(escaped).repeat(512 * 1024);
     assertThat(put("blob", value)).isEqualTo("true");
@@ -414,6 +417,7 @@ class KeyWriterTest {
   }
 
   @Test
+  @Tag("slow")
   void losesNoConfirmedIncrement() throws Exception {
     assertThat(put("n?flags=0", "")).isEqualTo("true");
     Callable<Integer> increments =
@@ -482,6 +486,7 @@ class KeyWriterTest {
   }
 
   @Test
+  @Tag("slow")
   void aViewThatIsStuckServesOnlyUnchangedKeys() throws Exception {
     assertThat(put("a", "1")).isEqualTo("true");
     assertThat(put("b", "1")).isEqualTo("true");

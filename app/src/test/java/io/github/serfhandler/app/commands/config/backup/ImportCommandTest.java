@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -219,6 +220,7 @@ class ImportCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void previewsAValueWithManyLines() throws IOException {
     cluster.servingPeers();
     String content = "{\"a\":[" + "0,".repeat(200_000) + "0]}";

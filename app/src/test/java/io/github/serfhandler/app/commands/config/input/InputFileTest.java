@@ -23,6 +23,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -216,6 +217,7 @@ class InputFileTest {
 
   @ParameterizedTest
   @EnumSource(names = {"ENV", "PROPERTIES"})
+  @Tag("slow")
   void readsBackWhatItWrites(ConfigRenderer.Format format, @TempDir Path folder)
       throws IOException {
     boolean isEnv = format == ConfigRenderer.Format.ENV;
