@@ -28,19 +28,19 @@ jobs:
       options: --privileged
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git zstd
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
       # Builds the included Serf. The action caches Go's modules and compiled packages.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: packaging/serf/go.mod
           cache-dependency-path: packaging/serf/go.sum
       # The cache of setup-java would be empty: in a container, $HOME is not the home directory that Java uses.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: /root/.m2/repository
           key: maven-${{ matrix.java }}-${{ hashFiles('pom.xml', '*/pom.xml', 'examples/fleet/pom.xml') }}
@@ -49,7 +49,7 @@ jobs:
         # Shorter than the job's, so that the logs of a test that hangs are uploaded too.
         timeout-minutes: 80
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-debian-${{ matrix.debian }}-java-${{ matrix.java }}-attempt-${{ github.run_attempt }}
           path: |
@@ -67,16 +67,16 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: The tag has the version of pom.xml
         run: grep -q "^  <version>${GITHUB_REF_NAME#v}</version>" pom.xml
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: packaging/serf/go.mod
           cache: false
       - run: ./package release build
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: release.new
@@ -89,9 +89,9 @@ jobs:
       contents: write
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git gh gnupg
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: release
           path: release.new
@@ -119,13 +119,13 @@ jobs:
       pages: read
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@v6
       - run: scripts/docs/site
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: target/site
 
@@ -140,4 +140,4 @@ jobs:
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
