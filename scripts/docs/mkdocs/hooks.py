@@ -26,8 +26,8 @@ DOCS = ROOT / "docs"
 POM = xml.etree.ElementTree.parse(ROOT / "pom.xml")
 REPOSITORY = POM.findtext("{*}url")
 VERSION = POM.findtext("{*}version")
-# The site of a release links to the files of that release.
-REVISION = "HEAD" if VERSION.endswith("-SNAPSHOT") else f"v{VERSION}"
+# The site of a release links to the files of that release. Only the workflow of a tag proves that GitHub has the tag.
+REVISION = f"v{VERSION}" if os.environ.get("GITHUB_REF") == f"refs/tags/v{VERSION}" else "HEAD"
 
 # A table row that begins with a name such as guard.hold or node_failed. Its first cell may also have an anchor and,
 # on a second line, the option of a setting.
