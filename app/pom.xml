@@ -117,6 +117,41 @@
   </build>
 
   <profiles>
+    <!-- Records the commit. On Windows, where only the libraries are of use, it stays unknown. -->
+    <profile>
+      <id>commit</id>
+      <activation>
+        <os>
+          <family>unix</family>
+        </os>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.3</version>
+            <executions>
+              <execution>
+                <id>commit</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>/bin/sh</executable>
+                  <arguments>
+                    <argument>../scripts/build/commit</argument>
+                    <argument>write</argument>
+                    <argument>${project.build.outputDirectory}/io/github/serfhandler/app/commit.txt</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- The list of all libraries in the program, in CycloneDX's format. -->
     <profile>
       <id>release</id>

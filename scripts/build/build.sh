@@ -6,13 +6,18 @@
 . "$home/scripts/build/partial-build.sh"
 # "./test CLASS" sets this to false, with which Maven compiles only the changed sources.
 compiles_all=true
+# Whether a build of the same sources is out of date if it names another commit. The comparison runs git.
+compares_commit=false
+# What the command needs after the build, so that a missing program is reported first.
+also_required=''
 
 build() {
+  require_linux
   if ! mkdir -p "$target" 2>/dev/null || [ ! -w "$target" ]; then
     say "not built yet, and $target is not writable; run once as the owner of the checkout: $home/serf-handler --version"
     exit 1
   fi
-  require jdk:default-jdk-headless mvn:maven serf:serf
+  require jdk:default-jdk-headless mvn:maven ${also_required:+"$also_required"}
   find_java jdk
   # Two starts at the same time must not build into the same folder.
   exec 9>"$target/build.lock"
@@ -22,6 +27,7 @@ build() {
     return 0
   fi
   say "building (this takes a minute or two; the first build also downloads libraries)"
+  explain_java
   build_log=$target/build.log
   [ "$compiles_all" = false ] || discard_partial_build
   # Until the new build is complete, events and the services of other users start the last one.
@@ -36,11 +42,15 @@ build() {
   # Maven overwrites an existing jar in place, which would break running processes.
   rm -rf "${target:?}/serf-handler.jar" "${target:?}/lib"
   # Sources that are saved during the build count as newer.
-  : >"$stamp.new"
+  "$home/scripts/build/commit" >"$stamp.new"
+  printf '%s\n' "$java_home" >"$target/java-home"
   started=$(date +%s)
   # POSIX sh has no pipefail, so the status is the last line.
   {
     code=0
+    case $(JAVA_HOME=$java_home mvn -B --version 2>&1 9>&-) in
+      *'Apache Maven 3.'[0-7].*) use_maven_wrapper ;;
+    esac
     JAVA_HOME=$java_home mvn -B -Dstyle.color=never -Dquick -Dmaven.test.skip=true \
       -Dmaven.compiler.useIncrementalCompilation="$compiles_all" -f "$home/pom.xml" -pl app -am package 2>&1 9>&- || code=$?
     echo "status $code"
@@ -48,7 +58,8 @@ build() {
     tee "$build_log" | build_progress
   # Maven's last line may have no line end.
   if [ ! -f "$target/serf-handler.jar" ] || ! tail -n 1 "$build_log" | grep -q 'status 0$'; then
-    grep -E '^\[ERROR\]' "$build_log" | head -n 5 >&2 || true
+    # ./mvnw does not mark its errors.
+    grep -m 5 '^\[ERROR\]' "$build_log" >&2 || tail -n 5 "$build_log" >&2
     say "the build failed; the whole log is $build_log"
     exit 1
   fi
@@ -68,8 +79,15 @@ build() {
 # Prints a file if the last build is out of date.
 newer_sources() {
   if [ "$compiles_all" = true ] && built_partially "$stamp" built; then echo "$stamp"; fi
+  if { [ "$compares_commit" = true ] || [ "$compiles_all" = false ]; } && names_another_commit; then echo "$stamp"; fi
   find "$home/pom.xml" "$home"/*/pom.xml "$home/client/src/main" "$home/core/src/main" "$home/app/src/main" \
     -newer "$stamp" -print -quit 2>/dev/null
+}
+
+# The stamp has the commit of the launcher's last build, and the resource has that of Maven's last run.
+names_another_commit() {
+  commit=$("$home/scripts/build/commit")
+  [ "$commit" != unknown ] && grep -qsvxF "$commit" "$stamp" "$target/classes/io/github/serfhandler/app/commit.txt"
 }
 
 # Shows the progress: one changing line on a terminal, otherwise one line for each module.

@@ -26,7 +26,7 @@ class MainIT {
     assertThat(help.out()).startsWith("serf-handler is a daemon that runs beside the Serf agent");
     assertThat(help.err()).isEmpty();
     PackagedProgram version = programs.run("--version");
-    assertThat(version.out()).matches("serf-handler \\d+\\.\\d+\\S* \\(Java \\S+\\)\n");
+    assertThat(version.out()).matches("serf-handler \\d+\\.\\d+\\S* \\(Java \\S+\\) commit \\S+\n");
   }
 
   @Test

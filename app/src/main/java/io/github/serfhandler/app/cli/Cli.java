@@ -86,8 +86,9 @@ public final class Cli {
   private int dispatch(String[] args) {
     String first = args.length == 0 ? "" : args[0];
     if (first.equals("--version") || first.equals("version")) {
-      return print(
-          "%s %s (Java %s)\n".formatted(PROGRAM, version(), System.getProperty("java.version")));
+      String java = System.getProperty("java.version");
+      String commit = resource("commit.txt").orElse("unknown").strip();
+      return print("%s %s (Java %s) commit %s\n".formatted(PROGRAM, version(), java, commit));
     }
     if (HELP.contains(first)) {
       return help(String.join(" ", List.of(args).subList(1, Math.min(3, args.length))));

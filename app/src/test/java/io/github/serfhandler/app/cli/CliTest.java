@@ -164,7 +164,8 @@ class CliTest {
   @Test
   void printsTheVersion() {
     assertThat(run("--version")).isZero();
-    assertThat(out.toString(StandardCharsets.UTF_8)).matches("serf-handler \\S+ \\(Java .+\\)\n");
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .matches("serf-handler \\S+ \\(Java .+\\) commit \\S+\n");
   }
 
   @Test
