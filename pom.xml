@@ -455,6 +455,62 @@
         <attach.phase>package</attach.phase>
       </properties>
     </profile>
+    <!-- Also installs each library as 0.1.0-SNAPSHOT, on which projects for the development builds depend. -->
+    <profile>
+      <id>relocation</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/java</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>relocation</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>../packaging</directory>
+                      <includes>
+                        <include>relocation.pom</include>
+                      </includes>
+                      <filtering>true</filtering>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-install-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>relocation</id>
+                <phase>install</phase>
+                <goals>
+                  <goal>install-file</goal>
+                </goals>
+                <configuration>
+                  <pomFile>${project.build.directory}/relocation.pom</pomFile>
+                  <!-- For builds that do not follow a relocation. -->
+                  <file>${project.build.directory}/${project.build.finalName}.jar</file>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- All checks. The launcher's first build skips them with -Dquick. -->
     <profile>
       <id>checks</id>
