@@ -168,4 +168,10 @@ final class HistoryFile {
       file.write(history.compact() + "\n");
     }
   }
+
+  /** Writes the latest history, and cancels the writes that are still queued. */
+  synchronized void close() {
+    write();
+    latest = null;
+  }
 }

@@ -338,7 +338,7 @@ final class PageState implements AutoCloseable {
     executor.shutdown();
     try {
       if (executor.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {
-        historyFile.write();
+        historyFile.close();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
