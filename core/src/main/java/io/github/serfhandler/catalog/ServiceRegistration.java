@@ -231,15 +231,15 @@ public record ServiceRegistration(
     return (name * 31 + port) * 31 + Objects.hashCode(addr);
   }
 
-  /**
-   * Returns the entry for the {@code svc} tag, such as {@code shop/web:80} or {@code
-   * shop/db:[::1]:5432}.
-   */
   /** Returns the name of the service with its product, such as {@code shop/web}. */
   public String path() {
     return product + "/" + service;
   }
 
+  /**
+   * Returns the entry for the {@code svc} tag, such as {@code shop/web:80} or {@code
+   * shop/db:[::1]:5432}.
+   */
   @Override
   public String toString() {
     String text = product + "/" + service;
