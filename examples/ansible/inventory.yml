@@ -1,7 +1,7 @@
 all:
   vars:
-    # ./package deb builds this file. To use your apt repository instead, set serf_handler_repository.
-    serf_handler_package: ../../serf-handler_0.1.0_amd64.deb
+    # ./package deb prints this path. To use your apt repository instead, set serf_handler_repository.
+    serf_handler_package: ../../serf-handler_VERSION_amd64.deb
     serf_products: [shop]
     serf_handler_settings:
       dns.listen: 127.0.0.1:8600
