@@ -102,22 +102,20 @@ final class BalancedCluster implements AutoCloseable {
       }
       """;
 
-  private final HostNetwork network = new HostNetwork("lan");
+  private final HostCluster machines;
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final List<Host> hosts = new ArrayList<>();
   private final Map<Host, Unit> servers = new LinkedHashMap<>();
   private final List<SocketChannel> channels = new ArrayList<>();
   private int requests;
 
+  BalancedCluster(Path temp, Programs programs) {
+    machines = HostCluster.builder(temp, programs).build("lb1", "web1", "web2", "web3", "web4");
+  }
+
   /** Starts all programs. */
-  void start(Path temp, Programs programs) throws IOException {
-    Path jar = Path.of("target", "serf-handler.jar").toAbsolutePath();
-    for (String name : List.of("lb1", "web1", "web2", "web3", "web4")) {
-      Path folder = Files.createDirectory(temp.resolve(name));
-      String address = "10.99.0." + (hosts.size() + 1);
-      hosts.add(new Host(name, address, network.add("lan"), programs, folder, jar));
-      hosts.get(hosts.size() - 1).serf().start();
-    }
+  void start() throws IOException {
+    machines.startSerf();
+    List<Host> hosts = machines.hosts();
     Host lb = balancer();
     lb.write("haproxy.cfg", lb.here(HAPROXY));
     lb.write("nginx.conf", lb.here(NGINX).formatted(manual("nginx")));
@@ -134,7 +132,7 @@ final class BalancedCluster implements AutoCloseable {
     for (String file : List.of("serf.cfg", "upstreams.conf")) {
       Waiting.until(file, () -> assertThat(lb.folder().resolve(file)).content().contains(all));
     }
-    run(lb, "Loading success", "haproxy", "-W", "-f", lb.folder().toString());
+    lb.startHaproxy(lb.haproxyUnit("serf.cfg"));
     // nginx runs on another machine, so that its kernel parameters do not help HAProxy.
     for (String line : manual("ini").lines().filter(one -> one.startsWith("net.")).toList()) {
       String unused = web(1).run("echo $2 >/proc/sys/$1", line.replace('.', '/').split(" = "));
@@ -162,12 +160,12 @@ final class BalancedCluster implements AutoCloseable {
   }
 
   Host balancer() {
-    return hosts.get(0);
+    return machines.host("lb1");
   }
 
   /** Returns one of the servers 1 to 4. */
   Host web(int number) {
-    return hosts.get(number);
+    return machines.host("web" + number);
   }
 
   /** Lets the servers respond to the requests for /hold. */
@@ -275,8 +273,7 @@ final class BalancedCluster implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    hosts.forEach(Host::powerOff);
-    network.close();
+    machines.close();
     threads.shutdown();
     for (SocketChannel channel : channels) {
       channel.close();

@@ -8,7 +8,6 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.DockerDaemon;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ final class ContainerCluster
   private static final String SETTINGS = "conf_dir: FOLDER/conf\napi.listen: 127.0.0.1:8500\n";
 
   private final Deque<Runnable> cleanup = new ArrayDeque<>();
-  private final List<Host> hosts = new ArrayList<>();
+  private HostCluster machines;
   private @Nullable DockerDaemon docker;
 
   /**
@@ -46,35 +45,26 @@ final class ContainerCluster
   void start(Path temp, Programs programs, String balancerSettings, String... options)
       throws IOException {
     DockerDaemon.obstacle().ifPresent(reason -> abort(reason));
-    HostNetwork network = new HostNetwork("lan");
-    cleanup.push(network::close);
-    Path jar = Path.of("target", "serf-handler.jar").toAbsolutePath();
-    List<Namespaces> machines = List.of(network.add("lan"), network.add("lan"));
-    for (String name : List.of("docker1", "lb1")) {
-      Path folder = Files.createDirectory(temp.resolve(name));
-      String address = "10.99.0." + (hosts.size() + 1);
-      Host host = new Host(name, address, machines.get(hosts.size()), programs, folder, jar);
-      hosts.add(host);
-      cleanup.push(host::powerOff);
-      host.serf().start();
-    }
+    machines = HostCluster.builder(temp, programs).build("docker1", "lb1");
+    cleanup.push(machines::close);
+    machines.startSerf();
     docker =
-        DockerDaemon.inNetworkOf(Long.parseLong(machines.get(0).pid()), host().folder(), options);
+        DockerDaemon.inNetworkOf(
+            Long.parseLong(host().enclosure().pid()), host().folder(), options);
     cleanup.push(docker::close);
     host().write("serf-handler.yml", host().here(SETTINGS) + "docker.socket: " + docker.socket());
     balancer().write("serf-handler.yml", balancer().here(SETTINGS + balancerSettings));
-    hosts.forEach(host -> host.awaitMembers("alive", 2));
-    hosts.forEach(host -> host.agent().start());
-    hosts.forEach(host -> host.conf().awaitStatus("state", "following"));
+    machines.startDaemons();
+    machines.hosts().forEach(host -> host.conf().awaitStatus("state", "following"));
   }
 
   /** Returns the machine with the containers. */
   Host host() {
-    return hosts.get(0);
+    return machines.host("docker1");
   }
 
   Host balancer() {
-    return hosts.get(1);
+    return machines.host("lb1");
   }
 
   DockerDaemon docker() {
@@ -198,15 +188,9 @@ final class ContainerCluster
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
-    hosts.forEach(host -> thrown.addSuppressed(tail(host.name(), host.agent().log())));
-    thrown.addSuppressed(tail("dockerd", docker().log()));
+    thrown.addSuppressed(
+        new AssertionError(machines.logs() + HostCluster.tail("dockerd", docker().log())));
     throw thrown;
-  }
-
-  private static AssertionError tail(String name, String log) {
-    List<String> lines = log.lines().toList();
-    List<String> last = lines.subList(Math.max(0, lines.size() - 60), lines.size());
-    return new AssertionError("the log of " + name + ":\n" + String.join("\n", last));
   }
 
   @Override

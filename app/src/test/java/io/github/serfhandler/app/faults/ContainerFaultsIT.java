@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -224,20 +223,8 @@ class ContainerFaultsIT {
     String recommended =
         RoutineCluster.HAPROXY.replace("defaults", "defaults\n    option redispatch");
     balancer.write("haproxy.cfg", balancer.here(recommended));
-    String settings = balancer.here("FOLDER/haproxy.cfg");
-    Unit haproxy =
-        balancer.unit(
-            "haproxy",
-            "TERM",
-            Optional.empty(),
-            "haproxy",
-            "-W",
-            "-f",
-            settings,
-            "-f",
-            "" + servers);
-    haproxy.start();
-    haproxy.awaitLog("Loading success");
+    Unit haproxy = balancer.haproxyUnit("serf.cfg");
+    balancer.startHaproxy(haproxy);
     return haproxy;
   }
 

@@ -37,33 +37,30 @@ class ExhaustedPortsIT {
 
   @Fault("a client uses up the local ports for connections to a service")
   void keepsAHealthyServiceInRotation() {
-    try (HostNetwork network = new HostNetwork("lan")) {
-      Path jar = Path.of("target", "serf-handler.jar").toAbsolutePath();
-      Host host = new Host("web1", "10.99.0.1", network.add("lan"), programs, temp, jar);
-      try {
-        String unused = host.run("echo 40000 40199 >/proc/sys/net/ipv4/ip_local_port_range");
-        host.write(
-            "serf-handler.yml",
-            host.here(
-                """
+    try (HostCluster machines = HostCluster.builder(temp, programs).build("web1")) {
+      Host host = machines.host("web1");
+      String unused = host.run("echo 40000 40199 >/proc/sys/net/ipv4/ip_local_port_range");
+      host.write(
+          "serf-handler.yml",
+          host.here(
+              """
                 conf_dir: FOLDER/conf
                 services: [{name: shop/web, port: 8080, checks: [{tcp: "10.99.0.1:8080", interval: 1s}]}]
                 """));
-        host.unit("server", "TERM", Optional.empty(), "python3", "-c", SERVER).start();
-        host.serf().start();
-        host.agent().start();
-        Waiting.until(
-            "the instance", () -> assertThat(host.command("services").out()).contains(" healthy"));
+      host.unit("server", "TERM", Optional.empty(), "python3", "-c", SERVER).start();
+      host.serf().start();
+      host.agent().start();
+      Waiting.until(
+          "the instance", () -> assertThat(host.command("services").out()).contains(" healthy"));
 
-        host.unit("client", "TERM", Optional.empty(), "python3", "-c", GREEDY_CLIENT).start();
-        Waiting.until(
-            "the warning",
-            () -> assertThat(host.command("status").out()).contains("no local port is free"));
-        assertThat(host.command("services").out()).contains(" healthy");
-        assertThat(temp.resolve("serf-handler.log")).content().doesNotContain("is unhealthy");
-      } finally {
-        host.powerOff();
-      }
+      host.unit("client", "TERM", Optional.empty(), "python3", "-c", GREEDY_CLIENT).start();
+      Waiting.until(
+          "the warning",
+          () -> assertThat(host.command("status").out()).contains("no local port is free"));
+      assertThat(host.command("services").out()).contains(" healthy");
+      assertThat(host.folder().resolve("serf-handler.log"))
+          .content()
+          .doesNotContain("is unhealthy");
     }
   }
 }

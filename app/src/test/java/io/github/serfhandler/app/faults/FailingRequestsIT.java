@@ -6,8 +6,6 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Breaks the requests of applications whose health page keeps passing, behind a real HAProxy. */
 class FailingRequestsIT {
-  private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
   private static final String[] WEB = {"web1", "web2", "web3"};
 
   private static final String SETTINGS =
@@ -63,15 +60,14 @@ class FailingRequestsIT {
 
   @RegisterExtension static final Programs PROGRAMS = new Programs();
   @TempDir static Path temp;
-  private static final List<Host> HOSTS = new ArrayList<>();
   private static final List<Unit> APPLICATIONS = new ArrayList<>();
-  private static HostNetwork network;
+  private static HostCluster machines;
   private static Host balancer;
 
   @RegisterExtension
   static final TestExecutionExceptionHandler LOGS =
       (context, thrown) -> {
-        thrown.addSuppressed(new AssertionError(RoutineCluster.logs(HOSTS)));
+        thrown.addSuppressed(new AssertionError(machines.logs()));
         throw thrown;
       };
 
@@ -79,20 +75,20 @@ class FailingRequestsIT {
 
   @BeforeAll
   @Timeout(600)
-  static void start() throws IOException {
-    network = new HostNetwork("lan");
-    balancer = add("lb1", "files.render:\n" + SoakCluster.BALANCER.replace("disk/", ""));
+  static void start() {
+    machines = HostCluster.builder(temp, PROGRAMS).build("lb1", "web1", "web2", "web3");
+    machines.startSerf();
+    balancer = configure("lb1", "files.render:\n" + SoakCluster.BALANCER.replace("disk/", ""));
     balancer.write(
         "haproxy.cfg", balancer.here(RoutineCluster.HAPROXY.replace("server 5s", "server 50s")));
     for (String name : WEB) {
-      Host web = add(name, SERVICE);
+      Host web = configure(name, SERVICE);
       APPLICATIONS.add(
           web.unit(
               "web", "TERM", Optional.empty(), "python3", "-c", APPLICATION, web.here("FOLDER")));
     }
     APPLICATIONS.forEach(Unit::start);
-    HOSTS.forEach(host -> host.awaitMembers("alive", HOSTS.size()));
-    HOSTS.forEach(host -> host.agent().start());
+    machines.startDaemons();
     Waiting.until(
         "HAProxy's file",
         () ->
@@ -100,21 +96,12 @@ class FailingRequestsIT {
                 .content()
                 .contains(WEB)
                 .doesNotContain(":8080 weight 0"));
-    Unit haproxy =
-        balancer.unit(
-            "haproxy", "TERM", Optional.empty(), "haproxy", "-W", "-f", balancer.here("FOLDER"));
-    haproxy.start();
-    haproxy.awaitLog("Loading success");
-    balancer.write("haproxy.pid", "" + haproxy.pid());
+    balancer.startHaproxy(balancer.haproxyUnit("serf.cfg"));
   }
 
-  private static Host add(String name, String settings) throws IOException {
-    Path folder = Files.createDirectory(temp.resolve(name));
-    Host host =
-        new Host(name, "10.99.0." + (HOSTS.size() + 1), network.add("lan"), PROGRAMS, folder, JAR);
-    HOSTS.add(host);
+  private static Host configure(String name, String settings) {
+    Host host = machines.host(name);
     host.write("serf-handler.yml", host.here(SETTINGS + settings));
-    host.serf().start();
     return host;
   }
 
@@ -132,15 +119,14 @@ class FailingRequestsIT {
 
   @AfterAll
   static void stop() {
-    HOSTS.forEach(Host::powerOff);
-    if (network != null) {
-      network.close();
+    if (machines != null) {
+      machines.close();
     }
   }
 
   /** Repairs all instances, and checks that no request fails once the status is green. */
   private void repair() {
-    HOSTS.forEach(host -> host.write("mode", ""));
+    machines.hosts().forEach(host -> host.write("mode", ""));
     Waiting.until("a green status", () -> assertThat(problems()).isEmpty());
     int failed = requests.failures().size();
     requests.awaitOnly(WEB);
@@ -149,7 +135,7 @@ class FailingRequestsIT {
 
   /** Returns what a web server's status reports, apart from notes and an earlier rollback. */
   private static List<Problem> problems() {
-    return Views.status(HOSTS.get(1)).stream()
+    return Views.status(machines.host("web1")).stream()
         .filter(one -> !one.isNote() && one.code() != ProblemCode.ROLLOUT_ROLLED_BACK)
         .toList();
   }
@@ -164,12 +150,12 @@ class FailingRequestsIT {
 
   @Fault("one of three instances fails all requests, but passes its check")
   void ejectsAndReportsAnOutlier(Trial trial) {
-    HOSTS.get(3).write("mode", "broken");
+    machines.host("web3").write("mode", "broken");
     awaitProblem(ProblemCode.INSTANCE_OUTLIER);
     long sentBefore = requests.count();
     int failedBefore = requests.failures().size();
     String text = "requests to shop/web fail on web3";
-    assertThat(HOSTS.get(1).command("why", "shop/web").out())
+    assertThat(machines.host("web1").command("why", "shop/web").out())
         .contains("lb1: " + text, "3 of 3 in rotation");
     assertThat(balancer.run("exec curl -sSf 127.0.0.1:8500/metrics"))
         .containsPattern("serf_handler_haproxy_outliers\\{.*web.*} 1");
@@ -178,7 +164,7 @@ class FailingRequestsIT {
         () ->
             assertThat(balancer.command("services").out())
                 .containsPattern("web3 .* has ejected it"));
-    assertThat(SoakCluster.get(balancer, "/v1/health/service/web?passing")).hasSize(3);
+    assertThat(balancer.getArray("/v1/health/service/web?passing")).hasSize(3);
     Waiting.until(
         "the history",
         () -> assertThat(balancer.command("history", "shop/web").out()).contains(text));
@@ -196,7 +182,7 @@ class FailingRequestsIT {
 
   @Fault("an instance fails its requests and its health page long before the next check")
   void asksTheNodeOfAFailingInstanceToCheckIt(Trial trial) {
-    Host web = HOSTS.get(3);
+    Host web = machines.host("web3");
     restart(web, SERVICE.replace("}]}]", ", interval: 1h}]}]"));
     repair();
     try {
@@ -206,7 +192,7 @@ class FailingRequestsIT {
       Waiting.until(
           "the API of another node",
           () ->
-              assertThat(SoakCluster.get(HOSTS.get(1), "/v1/health/service/web?passing"))
+              assertThat(machines.host("web1").getArray("/v1/health/service/web?passing"))
                   .hasSize(2));
       trial.report(
           "out of rotation on another node after %.1f s; %d requests failed",
@@ -231,7 +217,9 @@ class FailingRequestsIT {
     repair();
     List<String> logs = APPLICATIONS.stream().map(Unit::log).toList();
     Host.Output update =
-        HOSTS.get(1).command("config", "set", "shop", "app", "database=broken", "--rolling");
+        machines
+            .host("web1")
+            .command("config", "set", "shop", "app", "database=broken", "--rolling");
     assertThat(update.status()).as(update.toString()).isEqualTo(1);
     assertThat(update.out()).contains("failed: HAProxy on lb1 saw");
     assertThat(
@@ -249,10 +237,10 @@ class FailingRequestsIT {
   @Fault("all instances fail their requests during a rolling update")
   @FullRunOnly
   void reportsASharedOutageAndRollsNothingBack(Trial trial) {
-    HOSTS.forEach(host -> host.write("mode", "broken"));
+    machines.hosts().forEach(host -> host.write("mode", "broken"));
     awaitProblem(ProblemCode.REQUESTS_FAILING);
     Host.Output update =
-        HOSTS.get(1).command("config", "set", "shop", "app", "database=good", "--rolling");
+        machines.host("web1").command("config", "set", "shop", "app", "database=good", "--rolling");
     update.assertDone();
     assertThat(update.out())
         .containsPattern("saw ([1-9]\\d+) requests through HAProxy, of which \\1 failed");

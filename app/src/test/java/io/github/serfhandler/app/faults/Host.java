@@ -6,6 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.system.ConfDir;
+import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -126,6 +127,27 @@ final class Host {
     return unit;
   }
 
+  /** Adds HAProxy as a service, which reads {@code haproxy.cfg} and a file with the servers. */
+  Unit haproxyUnit(String servers) {
+    return unit(
+        "haproxy",
+        "TERM",
+        Optional.empty(),
+        "haproxy",
+        "-W",
+        "-f",
+        folder + "/haproxy.cfg",
+        "-f",
+        folder + "/" + servers);
+  }
+
+  /** Starts HAProxy, waits until it is ready, and writes {@code haproxy.pid} for reloads. */
+  void startHaproxy(Unit haproxy) {
+    haproxy.start();
+    haproxy.awaitLog("Loading success");
+    write("haproxy.pid", "" + haproxy.pid());
+  }
+
   /** Gives the machine another address in its network. Its Serf agent must not run. */
   void moveTo(String other) {
     String ignored = run("ip addr flush dev eth0; ip addr add \"$1/24\" dev eth0", other);
@@ -232,6 +254,12 @@ final class Host {
             args);
     Process ignored = program.process().onExit().orTimeout(8, TimeUnit.MINUTES).join();
     return program;
+  }
+
+  /** Returns the JSON array with which the machine's HTTP API responds. */
+  List<JsonValue> getArray(String path) {
+    String body = run("exec curl -sSf -m 30 \"http://127.0.0.1:8500$1\"", path);
+    return JsonValue.parse(body).asArray().elements();
   }
 
   /** The exit status and output of a command. Immutable. */

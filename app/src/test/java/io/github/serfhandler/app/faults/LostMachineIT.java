@@ -43,8 +43,8 @@ class LostMachineIT {
   @BeforeAll
   @Timeout(600)
   static void causeTheFaults() throws IOException {
-    cluster = new BalancedCluster();
-    cluster.start(temp, PROGRAMS);
+    cluster = new BalancedCluster(temp, PROGRAMS);
+    cluster.start();
     lost = cluster.web(4);
     for (Frontend frontend : Frontend.values()) {
       gets.put(frontend, cluster.sendToEach(frontend, "GET /hold", 0));

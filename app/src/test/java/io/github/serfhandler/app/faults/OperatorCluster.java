@@ -106,14 +106,8 @@ final class OperatorCluster implements AutoCloseable {
   /** Starts all programs, and waits until they have the configuration. */
   static OperatorCluster start(Path temp, Programs programs) {
     OperatorCluster started = new OperatorCluster(RoutineCluster.start(temp, programs));
-    try {
-      started.prepare();
-      return started;
-    } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(started.cluster.logs()));
-      started.close();
-      throw e;
-    }
+    started.cluster.setUp(started::prepare);
+    return started;
   }
 
   private void prepare() {

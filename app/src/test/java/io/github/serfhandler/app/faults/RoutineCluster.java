@@ -15,7 +15,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -32,10 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class RoutineCluster implements AutoCloseable {
   private static final Path TARGET = Path.of("target").toAbsolutePath();
 
-  private final HostNetwork network;
-  private final Programs programs;
+  private final HostCluster machines;
   private final Path temp;
-  private final List<Host> hosts = new ArrayList<>();
   private final List<WebHost> webs = new ArrayList<>();
   private final Host balancer;
   private final Host store;
@@ -47,39 +44,38 @@ final class RoutineCluster implements AutoCloseable {
   /** Starts all programs, and waits until HAProxy uses all web servers. */
   static RoutineCluster start(Path temp, Programs programs) {
     RoutineCluster cluster = new RoutineCluster(temp, programs);
+    cluster.setUp(cluster::boot);
+    return cluster;
+  }
+
+  /**
+   * Runs a step of the set-up. If the step fails, adds the logs to its error and stops the cluster.
+   */
+  void setUp(Runnable step) {
     try {
-      cluster.boot();
-      return cluster;
+      step.run();
     } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(cluster.logs()));
-      cluster.close();
+      e.addSuppressed(new AssertionError(logs()));
+      close();
       throw e;
     }
   }
 
   private RoutineCluster(Path temp, Programs programs) {
     this.temp = temp;
-    this.programs = programs;
-    this.network = new HostNetwork("lan");
     install();
-    balancer = host("lb1");
-    store = host("admin1");
+    machines =
+        HostCluster.builder(temp, programs)
+            .jar(installed())
+            .build("lb1", "admin1", "web1", "web2", "web3");
+    balancer = machines.host("lb1");
+    store = machines.host("admin1");
     for (String name : List.of("web1", "web2", "web3")) {
-      webs.add(new WebHost(host(name)));
+      webs.add(new WebHost(machines.host(name)));
     }
     balancer.write("haproxy.cfg", HAPROXY.replace("FOLDER", balancer.folder().toString()));
     balancer.write("serf-handler.yml", BALANCER.replace("FOLDER", balancer.folder().toString()));
-    haproxy =
-        balancer.unit(
-            "haproxy",
-            "TERM",
-            Optional.empty(),
-            "haproxy",
-            "-W",
-            "-f",
-            balancer.folder() + "/haproxy.cfg",
-            "-f",
-            balancer.folder() + "/serf.cfg");
+    haproxy = balancer.haproxyUnit("serf.cfg");
     configureStore("");
     etcd =
         store.unit(
@@ -139,27 +135,10 @@ final class RoutineCluster implements AutoCloseable {
     store.write("serf-handler.yml", store.here(STORE) + more);
   }
 
-  private Host host(String name) {
-    Host host = machine(name);
-    hosts.add(host);
-    return host;
-  }
-
   /** Returns a sixth machine in the network, on which nothing runs. */
   Host spare() {
-    spare = spare == null ? machine("spare") : spare;
+    spare = spare == null ? machines.addSpare("spare") : spare;
     return spare;
-  }
-
-  private Host machine(String name) {
-    try {
-      Path folder = Files.createDirectory(temp.resolve(name));
-      Namespaces enclosure = network.add("lan");
-      String address = "10.99.0." + (hosts.size() + 1);
-      return new Host(name, address, enclosure, programs, folder, installed());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   private Path installed() {
@@ -204,11 +183,10 @@ final class RoutineCluster implements AutoCloseable {
   }
 
   private void boot() {
-    hosts.forEach(host -> host.serf().start());
+    machines.startSerf();
     etcd.start();
     webs.forEach(web -> web.server().start());
-    hosts.forEach(host -> host.awaitMembers("alive", hosts.size()));
-    hosts.forEach(host -> host.agent().start());
+    machines.startDaemons();
     Waiting.until(
         "the file of HAProxy",
         () ->
@@ -222,9 +200,7 @@ final class RoutineCluster implements AutoCloseable {
   }
 
   void startHaproxy() {
-    haproxy.start();
-    haproxy.awaitLog("Loading success");
-    balancer.write("haproxy.pid", "" + haproxy.pid());
+    balancer.startHaproxy(haproxy);
   }
 
   /**
@@ -237,11 +213,11 @@ final class RoutineCluster implements AutoCloseable {
     Host host = web.host();
     host.command("drain", "--wait").assertDone();
     List.of(server, host.agent(), host.serf()).forEach(Unit::stop);
-    balancer.awaitMembers("alive", hosts.size() - 1);
+    balancer.awaitMembers("alive", hosts().size() - 1);
     meanwhile.run();
     List.of(host.serf(), host.agent(), server).forEach(Unit::start);
     host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers");
-    host.awaitMembers("alive", hosts.size());
+    host.awaitMembers("alive", hosts().size());
     host.command("undrain", "--wait").assertDone();
   }
 
@@ -256,7 +232,7 @@ final class RoutineCluster implements AutoCloseable {
   }
 
   List<Host> hosts() {
-    return hosts;
+    return machines.hosts();
   }
 
   List<WebHost> webs() {
@@ -375,42 +351,25 @@ final class RoutineCluster implements AutoCloseable {
 
   /** Disconnects a machine from the network, so that connection attempts get no response. */
   void unplug(Host host) {
-    network.unplug("to" + (hosts.indexOf(host) + 1));
+    machines.unplug(host);
   }
 
   void plug(Host host) {
-    network.plug("to" + (hosts.indexOf(host) + 1));
+    machines.plug(host);
   }
 
   /** Returns the total number of Serf agent crashes, as text for a report. */
   String crashes() {
-    return hosts.stream().mapToInt(host -> host.serf().crashes()).sum() + " crashes of Serf";
+    return hosts().stream().mapToInt(host -> host.serf().crashes()).sum() + " crashes of Serf";
   }
 
   /** Returns the last lines of all logs, for failure messages. */
   String logs() {
-    return logs(hosts);
-  }
-
-  /** Returns the last lines of the logs of these machines. */
-  static String logs(List<Host> hosts) {
-    StringBuilder logs = new StringBuilder();
-    for (Host host : hosts) {
-      for (Unit unit : Arrays.asList(host.agent(), host.serf())) {
-        List<String> lines = unit.log().lines().toList();
-        logs.append("\n-- ").append(host.name()).append(":\n");
-        logs.append(String.join("\n", lines.subList(Math.max(0, lines.size() - 40), lines.size())));
-      }
-    }
-    return logs.toString();
+    return machines.logs();
   }
 
   @Override
   public void close() {
-    hosts.forEach(Host::powerOff);
-    if (spare != null) {
-      spare.powerOff();
-    }
-    network.close();
+    machines.close();
   }
 }

@@ -5,17 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.json.JsonValue;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 
 /**
  * Twelve encrypted nodes in two zones, each with a web server and a small disk. One node in each
@@ -28,11 +21,6 @@ final class SoakCluster implements AutoCloseable {
           "east6", "east7");
   private static final int BALANCERS = 2;
   private static final Duration ROUND_TRIP = Duration.ofMillis(20);
-  private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
-
-  private static final Path FLAGS_SCRIPT =
-      Path.of("../scripts/runtime/archive.sh").toAbsolutePath();
-  private static final String KEYRING = "[\"c29hay10ZXN0LWtleS0xNg==\"]";
 
   /** The program that reads shop/db fails with a value that contains "bad". */
   private static final String SETTINGS =
@@ -65,54 +53,32 @@ final class SoakCluster implements AutoCloseable {
           reload: [sh, -c, "test ! -s FOLDER/haproxy.pid || kill -USR2 $(cat FOLDER/haproxy.pid)"]
       """;
 
-  private final HostNetwork network = new HostNetwork("east", "west");
+  private final HostCluster machines;
   private final List<WebHost> webs = new ArrayList<>();
   private final List<Requests> clients = new ArrayList<>();
-  private final Map<Host, StallableDisk> disks = new HashMap<>();
-  private final Path folder;
 
-  SoakCluster(Path folder) {
-    this.folder = folder;
+  SoakCluster(Path temp, Programs programs) {
+    machines =
+        HostCluster.builder(temp, programs)
+            .twoZones(ROUND_TRIP)
+            .disksWithKeyring()
+            .launcherFlags()
+            .build(NAMES.toArray(String[]::new));
   }
 
   /** Starts all programs, and the clients of both load balancers. */
-  void start(Programs programs) throws IOException {
-    network.linkWithDelay("east", "west", ROUND_TRIP, Files.createFile(folder.resolve("dropped")));
-    for (String name : NAMES) {
-      webs.add(install(name, programs));
+  void start() {
+    for (Host host : hosts()) {
+      webs.add(new WebHost(host));
+      host.write("haproxy.cfg", host.here(RoutineCluster.HAPROXY));
+      host.write(
+          "serf-handler.yml", host.here(SETTINGS + (balancers().contains(host) ? BALANCER : "")));
     }
     webs.forEach(this::boot);
-    hosts().forEach(host -> host.awaitMembers("alive", NAMES.size()));
+    machines.awaitAllAlive();
     hosts().forEach(host -> host.agent().awaitLog("serf-handler is using the Serf agent"));
     Waiting.until("all instances", this::assertAllInRotation);
     balancers().forEach(this::startHaproxy);
-  }
-
-  private WebHost install(String name, Programs programs) throws IOException {
-    String zone = name.replaceFirst("\\d+$", "");
-    Path home = Files.createDirectory(folder.resolve(name));
-    Namespaces machine = network.add(zone);
-    // Memory usage depends on these flags.
-    String flags =
-        machine.run(". \"$1\"; resident_flags; echo $jvm_flags", FLAGS_SCRIPT.toString());
-    Host host =
-        new Host(
-            name,
-            "10.99.0." + (webs.size() + 1),
-            machine,
-            programs,
-            home,
-            JAR,
-            flags.strip().split(" ", -1));
-    disks.put(host, new StallableDisk(host));
-    String ignored =
-        host.run(host.here("umask 077; echo \"$1\" >FOLDER/disk/keyring.json"), KEYRING);
-    host.configureSerf(name, host.here("\"keyring_file\": \"FOLDER/disk/keyring.json\","));
-    host.addTag("zone", zone);
-    WebHost web = new WebHost(host);
-    host.write("haproxy.cfg", host.here(RoutineCluster.HAPROXY));
-    host.write("serf-handler.yml", host.here(SETTINGS + (webs.size() < BALANCERS ? BALANCER : "")));
-    return web;
   }
 
   private void startHaproxy(Host host) {
@@ -122,11 +88,7 @@ final class SoakCluster implements AutoCloseable {
             assertThat(host.seen("disk/serf.cfg"))
                 .content()
                 .contains(hosts().stream().map(one -> one.address() + ":8080").toList()));
-    String script = host.here("exec haproxy -W -f FOLDER/haproxy.cfg -f FOLDER/disk/serf.cfg");
-    Unit haproxy = host.unit("haproxy", "TERM", Optional.empty(), "sh", "-c", script);
-    haproxy.start();
-    haproxy.awaitLog("Loading success");
-    host.write("haproxy.pid", "" + haproxy.pid());
+    host.startHaproxy(host.haproxyUnit("disk/serf.cfg"));
     clients.add(Requests.start(host.folder().resolve("www.sock")));
   }
 
@@ -135,7 +97,7 @@ final class SoakCluster implements AutoCloseable {
   }
 
   List<Host> hosts() {
-    return webs.stream().map(WebHost::host).toList();
+    return machines.hosts();
   }
 
   List<Host> balancers() {
@@ -147,33 +109,25 @@ final class SoakCluster implements AutoCloseable {
   }
 
   StallableDisk disk(Host host) {
-    return disks.get(host);
+    return machines.disk(host);
   }
 
   /** Disconnects a machine before its programs die, so that no connection is reset. */
   void powerOff(WebHost web) {
-    network.unplug(cable(web));
+    machines.unplug(web.host());
     web.host().powerOff();
   }
 
   void boot(WebHost web) {
-    network.plug(cable(web));
+    machines.plug(web.host());
     web.server().start();
     web.host().serf().start();
     web.host().agent().start();
   }
 
-  private String cable(WebHost web) {
-    return "to" + (webs.indexOf(web) + 1);
-  }
-
   /** Starts or stops dropping all packets between the zones. */
   void setPartitioned(boolean isPartitioned) {
-    try {
-      Path ignored = Files.writeString(folder.resolve("dropped"), isPartitioned ? "all" : "");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    machines.dropBetweenZones(isPartitioned ? "all" : "");
   }
 
   /** Asserts that services.json, DNS and the HTTP API of every node list all web servers. */
@@ -186,23 +140,16 @@ final class SoakCluster implements AutoCloseable {
       assertThat(host.run("exec dig +tcp +short -p 8600 @127.0.0.1 web.service.shop.serf").lines())
           .as("DNS on " + host.name())
           .containsExactlyInAnyOrderElementsOf(addresses);
-      assertThat(get(host, "/v1/health/service/web?passing").size())
+      assertThat(host.getArray("/v1/health/service/web?passing").size())
           .as("passing instances on " + host.name())
           .isEqualTo(NAMES.size());
     }
   }
 
-  static List<JsonValue> get(Host host, String path) {
-    return JsonValue.parse(host.run("exec curl -sSf -m 30 \"http://127.0.0.1:8500$1\"", path))
-        .asArray()
-        .elements();
-  }
-
   @Override
   public void close() {
-    disks.values().forEach(StallableDisk::close);
+    hosts().forEach(host -> disk(host).close()); // A client may be waiting for a stalled disk.
     clients.forEach(Requests::close);
-    hosts().forEach(Host::powerOff);
-    network.close();
+    machines.close();
   }
 }

@@ -69,9 +69,9 @@ class SoakIT {
     Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 1));
     Files.writeString(LOG, "seed " + trial.seed() + ", files in " + temp + "\n");
     random = trial.random();
-    try (SoakCluster started = new SoakCluster(temp)) {
+    try (SoakCluster started = new SoakCluster(temp, PROGRAMS)) {
       cluster = started;
-      cluster.start(PROGRAMS);
+      cluster.start();
       writes
           .publish(cluster.hosts().get(0), SoakWrites.ROLLING_KEY, "first", "", "--wait")
           .assertDone();

@@ -93,7 +93,7 @@ final class SoakWrites {
     for (Host host : hosts) {
       assertThat(host.folder().resolve("db.loaded"))
           .hasContent("value=" + value(host, ROLLING_KEY));
-      jobs.put(host, SoakCluster.get(host, "/v1/catalog/service/job"));
+      jobs.put(host, host.getArray("/v1/catalog/service/job"));
     }
     ports.forEach(
         (node, allowed) ->

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +31,6 @@ final class StallCluster implements AutoCloseable {
   static final List<Integer> SPARED = List.of(8082, 8083);
 
   static final List<Integer> ALL = List.of(CRASHED, DRAINED, 8082, 8083);
-
-  private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
 
   private static final String SETTINGS =
       """
@@ -77,16 +74,20 @@ final class StallCluster implements AutoCloseable {
       }
       """;
 
-  private final HostNetwork network = new HostNetwork("lan");
-  private final List<Host> hosts = new ArrayList<>();
-  private final Map<Host, StallableDisk> disks = new HashMap<>();
+  private final HostCluster machines;
   private final Map<Integer, Unit> servers = new HashMap<>();
 
+  StallCluster(Path temp, Programs programs) {
+    machines = HostCluster.builder(temp, programs).disksWithKeyring().build("lb1", "web1", "web2");
+  }
+
   /** Starts all programs, and waits until all instances are in rotation. */
-  void start(Path temp, Programs programs) throws IOException {
-    for (String name : List.of("lb1", "web1", "web2")) {
-      install(name, Files.createDirectory(temp.resolve(name)), programs);
+  void start() throws IOException {
+    for (Host host : machines.hosts()) {
+      Files.createSymbolicLink(
+          host.folder().resolve("serf-handler.log"), host.seen("disk/serf-handler.log"));
     }
+    machines.startSerf();
     Host lb = balancer();
     lb.write(
         "haproxy.cfg",
@@ -94,35 +95,15 @@ final class StallCluster implements AutoCloseable {
     lb.write("serf-handler.yml", lb.here(SETTINGS + BALANCER));
     startServers(sender(), List.of(CRASHED, DRAINED));
     startServers(observer(), SPARED);
-    hosts.forEach(host -> host.awaitMembers("alive", hosts.size()));
-    hosts.forEach(host -> host.agent().start());
+    machines.startDaemons();
     Waiting.until(
         "HAProxy's file",
         () ->
             assertThat(lb.seen("disk/serf.cfg"))
                 .content()
                 .contains(ALL.stream().map(port -> ":" + port + " ").toList()));
-    String script = lb.here("exec haproxy -W -f FOLDER/haproxy.cfg -f FOLDER/disk/serf.cfg");
-    Unit haproxy = lb.unit("haproxy", "TERM", Optional.empty(), "sh", "-c", script);
-    haproxy.start();
-    haproxy.awaitLog("Loading success");
-    lb.write("haproxy.pid", "" + haproxy.pid());
+    lb.startHaproxy(lb.haproxyUnit("disk/serf.cfg"));
     awaitInRotation(ALL);
-  }
-
-  private void install(String name, Path folder, Programs programs) throws IOException {
-    String address = "10.99.0." + (hosts.size() + 1);
-    Host host = new Host(name, address, network.add("lan"), programs, folder, JAR);
-    hosts.add(host);
-    disks.put(host, new StallableDisk(host));
-    String ignored =
-        host.run(
-            host.here("umask 077; echo \"$1\" >FOLDER/disk/keyring.json"),
-            "[\"c3RhbGwtdGVzdC1rZXkxNg==\"]");
-    Files.createSymbolicLink(
-        folder.resolve("serf-handler.log"), host.seen("disk/serf-handler.log"));
-    host.configureSerf(name, host.here("\"keyring_file\": \"FOLDER/disk/keyring.json\","));
-    host.serf().start();
   }
 
   private void startServers(Host host, List<Integer> ports) {
@@ -140,21 +121,21 @@ final class StallCluster implements AutoCloseable {
   }
 
   Host balancer() {
-    return hosts.get(0);
+    return machines.host("lb1");
   }
 
   /** Returns the web server whose instances leave rotation. */
   Host sender() {
-    return hosts.get(1);
+    return machines.host("web1");
   }
 
   /** Returns the web server on which nothing fails. */
   Host observer() {
-    return hosts.get(2);
+    return machines.host("web2");
   }
 
   StallableDisk disk(Host host) {
-    return disks.get(host);
+    return machines.disk(host);
   }
 
   Unit server(int port) {
@@ -168,7 +149,7 @@ final class StallCluster implements AutoCloseable {
 
   /** Thaws the disks, puts all instances back into rotation, and waits for a green status. */
   void restore() {
-    disks.values().forEach(StallableDisk::resume);
+    machines.hosts().forEach(host -> disk(host).resume());
     servers.values().stream().filter(server -> !server.isStarted()).forEach(Unit::start);
     if (!ports(sender()).contains(DRAINED)) {
       sender().command("undrain", "shop/web:" + DRAINED).assertDone();
@@ -184,7 +165,7 @@ final class StallCluster implements AutoCloseable {
   /** Asserts that HAProxy, and DNS and the API of every node, use exactly these instances. */
   void assertInRotation(List<Integer> ports) {
     assertThat(portsInHaproxy()).as("HAProxy").containsExactlyInAnyOrderElementsOf(ports);
-    for (Host host : hosts) {
+    for (Host host : machines.hosts()) {
       assertThat(portsInDns(host))
           .as("DNS on " + host.name())
           .containsExactlyInAnyOrderElementsOf(ports);
@@ -195,7 +176,7 @@ final class StallCluster implements AutoCloseable {
   }
 
   private static List<Integer> ports(Host host) {
-    return SoakCluster.get(host, "/v1/health/service/web?passing").stream()
+    return host.getArray("/v1/health/service/web?passing").stream()
         .map(entry -> (int) entry.required("Service").required("Port").asLong())
         .toList();
   }
@@ -246,13 +227,11 @@ final class StallCluster implements AutoCloseable {
 
   /** Returns the last lines of all logs, for failure messages. */
   String logs() {
-    return RoutineCluster.logs(hosts);
+    return machines.logs();
   }
 
   @Override
   public void close() {
-    disks.values().forEach(StallableDisk::close);
-    hosts.forEach(Host::powerOff);
-    network.close();
+    machines.close();
   }
 }

@@ -51,8 +51,8 @@ class StalledDiskIT {
   @BeforeAll
   @Timeout(600)
   static void start() throws IOException {
-    cluster = new StallCluster();
-    cluster.start(temp, PROGRAMS);
+    cluster = new StallCluster(temp, PROGRAMS);
+    cluster.start();
     StallCluster.put(cluster.sender(), "service/register", JOB);
   }
 
@@ -180,7 +180,7 @@ class StalledDiskIT {
     Waiting.until(
         "the TTL report " + verb,
         () ->
-            assertThat(SoakCluster.get(cluster.balancer(), "/v1/health/checks/job"))
+            assertThat(cluster.balancer().getArray("/v1/health/checks/job"))
                 .map(check -> check.required("Status").asText())
                 .containsExactly(status));
   }

@@ -61,8 +61,8 @@ class StalledProgramsIT {
   @BeforeEach
   @Timeout(600)
   void start(@TempDir Path temp) throws IOException {
-    cluster = new StallCluster();
-    cluster.start(temp, programs);
+    cluster = new StallCluster(temp, programs);
+    cluster.start();
   }
 
   @AfterEach

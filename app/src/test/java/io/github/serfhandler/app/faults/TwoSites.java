@@ -4,19 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
@@ -31,7 +26,6 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler {
   private static final Duration ROUND_TRIP = Duration.ofMillis(80);
   private static final int ALIVE = 1;
-  private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
 
   private static final String WEB_SERVER =
       """
@@ -102,45 +96,34 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
       }
       """;
 
-  private final List<Host> hosts = new ArrayList<>();
   private final Map<WebHost, Unit> servers = new LinkedHashMap<>();
-  private HostNetwork network;
-  private Path dropped;
+  private HostCluster machines;
   private Host balancer;
   private Unit haproxy;
 
   /** Starts all programs, without a zone preference. */
   void start(Path temp, Programs programs) throws IOException {
-    network = new HostNetwork("east", "west");
-    dropped = Files.createFile(temp.resolve("dropped"));
-    network.linkWithDelay("east", "west", ROUND_TRIP, dropped);
-    for (String name : List.of("east1", "east2", "east3", "west1")) {
-      Host host = addHost(temp, programs, name);
+    machines =
+        HostCluster.builder(temp, programs)
+            .twoZones(ROUND_TRIP)
+            .build("east1", "east2", "east3", "west1", "west2");
+    for (Host host : machines.hosts()) {
+      // The profile "local" can lose refutations after a partition, so that healthy nodes fail.
+      host.configureSerf(host.name(), "\"reconnect_interval\": \"1s\",");
+    }
+    for (Host host : machines.hosts().subList(0, 4)) {
       Programs.writeLauncher(host.folder());
       host.write("restart", host.here(RESTART));
       WebHost web = new WebHost(host);
       servers.put(web, web.addServer(Optional.of(Duration.ofSeconds(1))));
     }
-    balancer = addHost(temp, programs, "west2");
+    balancer = machines.host("west2");
     writeSettings("");
     servers.values().forEach(Unit::start);
-    hosts.forEach(host -> host.serf().start());
-    hosts.forEach(host -> host.awaitMembers("alive", hosts.size()));
-    hosts.forEach(host -> host.agent().start());
-    hosts.forEach(host -> awaitInRotation(host, all()));
+    machines.startSerf();
+    machines.startDaemons();
+    machines.hosts().forEach(host -> awaitInRotation(host, all()));
     startLoadBalancers();
-  }
-
-  private Host addHost(Path temp, Programs programs, String name) throws IOException {
-    String zone = name.replaceFirst("\\d+$", "");
-    Path folder = Files.createDirectory(temp.resolve(name));
-    String address = "10.99.0." + (hosts.size() + 1);
-    Host host = new Host(name, address, network.add(zone), programs, folder, JAR);
-    // The profile "local" can lose the refutations after a partition, so that healthy nodes fail.
-    host.configureSerf(name, "\"reconnect_interval\": \"1s\",");
-    host.addTag("zone", zone);
-    hosts.add(host);
-    return host;
   }
 
   private void startLoadBalancers() {
@@ -151,18 +134,11 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
     }
     balancer.write("haproxy.cfg", balancer.here(RoutineCluster.HAPROXY));
     balancer.write("nginx.conf", balancer.here(NGINX));
-    haproxy = startOnBalancer("haproxy -W -f FOLDER/haproxy.cfg -f FOLDER/serf.cfg");
-    haproxy.awaitLog("Loading success");
-    balancer.write("haproxy.pid", "" + haproxy.pid());
-    Unit ignored = startOnBalancer("nginx -e stderr -c FOLDER/nginx.conf");
+    haproxy = balancer.haproxyUnit("serf.cfg");
+    balancer.startHaproxy(haproxy);
+    String file = balancer.here("FOLDER/nginx.conf");
+    balancer.unit("nginx", "TERM", Optional.empty(), "nginx", "-e", "stderr", "-c", file).start();
     Waiting.until("nginx", () -> assertThat(folder.resolve("nginx.pid")).isNotEmptyFile());
-  }
-
-  private Unit startOnBalancer(String command) {
-    String[] words = Stream.of(command.split(" ")).map(balancer::here).toArray(String[]::new);
-    Unit unit = balancer.unit(words[0], "TERM", Optional.empty(), words);
-    unit.start();
-    return unit;
   }
 
   private void writeSettings(String more) {
@@ -173,7 +149,7 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
   /** Replaces the additional settings of all nodes, and waits until they have been reloaded. */
   void reload(String more) {
     writeSettings(more);
-    for (Host host : hosts) {
+    for (Host host : machines.hosts()) {
       Unit agent = host.agent();
       int logged = agent.log().length();
       agent.signal("HUP");
@@ -214,23 +190,25 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
 
   /** Drops all packets between the sites. */
   void cut() {
-    drop("all");
+    machines.dropBetweenZones("all");
   }
 
   /** Drops only Serf's packets between the sites. */
   void cutGossip() {
-    drop("7946");
+    machines.dropBetweenZones("7946");
   }
 
   /** Waits until all Serf agents and the load balancer's daemon have lost the other site. */
   void awaitPartition() {
     // A suspicion that expired after the repair would declare a node failed at its own site too.
-    remote().forEach(web -> web.host().awaitMembers("failed", hosts.size() - remote().size()));
+    remote()
+        .forEach(
+            web -> web.host().awaitMembers("failed", machines.hosts().size() - remote().size()));
     local().forEach(web -> web.host().awaitMembers("failed", remote().size()));
     Waiting.until(
         "the failure of the remote nodes",
         () ->
-            assertThat(get(balancer, "/v1/agent/members"))
+            assertThat(balancer.getArray("/v1/agent/members"))
                 .filteredOn(member -> member.asObject().required("Status").asLong() != ALIVE)
                 .map(member -> member.asObject().required("Name").asText())
                 .containsExactlyInAnyOrderElementsOf(names(remote())));
@@ -238,17 +216,9 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
 
   /** Restores the link and the web servers, and waits until all Serf agents see each other. */
   void repair() {
-    drop("");
+    machines.dropBetweenZones("");
     servers.values().stream().filter(server -> !server.isStarted()).forEach(Unit::start);
-    hosts.forEach(host -> host.awaitMembers("alive", hosts.size()));
-  }
-
-  private void drop(String packets) {
-    try {
-      Path ignored = Files.writeString(dropped, packets);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    machines.awaitAllAlive();
   }
 
   /** Waits until DNS, the health API and services.json of a node have exactly these instances. */
@@ -262,7 +232,7 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
           assertThat(host.run("exec dig +short -p 8600 @127.0.0.1 web.service.shop.serf").lines())
               .as("DNS")
               .containsExactlyInAnyOrderElementsOf(addresses(expected));
-          assertThat(get(host, "/v1/health/service/web?passing"))
+          assertThat(host.getArray("/v1/health/service/web?passing"))
               .map(entry -> entry.asObject().required("Node").asObject().required("Node").asText())
               .as("/v1/health/service")
               .containsExactlyInAnyOrderElementsOf(names(expected));
@@ -271,14 +241,9 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
 
   /** Asserts that the catalog API of the load balancer lists the instances of both zones. */
   void assertCatalogIsComplete() {
-    assertThat(get(balancer, "/v1/catalog/service/web"))
+    assertThat(balancer.getArray("/v1/catalog/service/web"))
         .map(entry -> entry.asObject().required("Node").asText())
         .containsExactlyInAnyOrderElementsOf(names(all()));
-  }
-
-  private static List<JsonValue> get(Host host, String path) {
-    String body = host.run("exec curl -sSf -m 30 \"http://127.0.0.1:8500$1\"", path);
-    return JsonValue.parse(body).asArray().elements();
   }
 
   private static List<String> names(List<WebHost> webs) {
@@ -334,15 +299,14 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
-    thrown.addSuppressed(new AssertionError(RoutineCluster.logs(hosts)));
+    thrown.addSuppressed(new AssertionError(machines.logs()));
     throw thrown;
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    hosts.forEach(Host::powerOff);
-    if (network != null) {
-      network.close();
+    if (machines != null) {
+      machines.close();
     }
   }
 }
