@@ -88,20 +88,23 @@ class SuspectChangeIT {
       PackagedProgram web = start("web");
       start("lb");
       succeed("config set shop db mode=good --wait");
-      succeed("undrain shop/public --wait");
-
-      succeed("config set shop db mode=bad --rolling --soak=1s");
-      assertThat(run("lb", "status").out()).doesNotContain(NOTE);
-      broken = "/health";
-      awaitReports(2);
-      web.terminate();
-      start("web");
-      awaitReports(2);
-      rollBack();
-
-      succeed("undrain shop/public --wait");
-      HaproxyProcess haproxy = HaproxyProcess.start(temp.resolve("haproxy.cfg"), temp);
+      // Unless HAProxy is running, undrain --wait only ends at its timeout.
+      Path file = temp.resolve("haproxy.cfg");
+      Waiting.until("HAProxy's file", () -> assertThat(file).content().contains("server web:"));
+      HaproxyProcess haproxy = HaproxyProcess.start(file, temp);
       try (haproxy) {
+        succeed("undrain shop/public --wait");
+
+        succeed("config set shop db mode=bad --rolling --soak=1s");
+        assertThat(run("lb", "status").out()).doesNotContain(NOTE);
+        broken = "/health";
+        awaitReports(2);
+        web.terminate();
+        start("web");
+        awaitReports(2);
+        rollBack();
+
+        succeed("undrain shop/public --wait");
         broken = "/";
         succeed("config set shop db mode=bad --wait");
         awaitReports(4);
