@@ -21,11 +21,13 @@ import io.github.serfhandler.util.Reactions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -96,7 +98,7 @@ public final class ClusterProblems {
     /** The alive nodes on which the port of the service has only just closed. */
     final Set<String> restarting = new TreeSet<>();
 
-    /** The container or ID to which the reason of a node applies, as a prefix for that reason. */
+    /** The container or ID to which the reason of a node applies; may be empty. */
     final Map<String, String> names = new TreeMap<>();
 
     /** Returns whether closed ports are the only unplanned reason for instances being down. */
@@ -127,7 +129,7 @@ public final class ClusterProblems {
       if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
         (reason.code() == Code.PORT_CLOSED ? restarting : broken).add(node.name());
         List<NamedInstance> ids = NamedInstance.of(node.name(), service);
-        names.put(node.name(), ids.size() == 1 ? ids.get(0).name() + ": " : "");
+        names.put(node.name(), ids.size() == 1 ? ids.get(0).name() : "");
         addFailingIds(service, node);
       }
     }
@@ -137,23 +139,51 @@ public final class ClusterProblems {
         if (one.isDown() && !one.reason().isPlanned()) {
           reasons.put(node.name(), one.reason());
           (restarting.contains(node.name()) ? restarting : broken).add(node.name());
-          names.put(node.name(), one.name() + ": ");
+          names.put(node.name(), one.name());
         }
       }
     }
 
+    /** Returns the reasons of the nodes. Those that differ only in their times are given once. */
     String reason(Collection<String> nodes) {
+      Map<List<Object>, List<String>> alike = new LinkedHashMap<>();
+      for (String node : nodes) {
+        Reason one = reasonOf(node);
+        if (!one.isEmpty()) {
+          alike
+              .computeIfAbsent(
+                  List.of(one.code(), one.detail(), one.verbatim()), key -> new ArrayList<>())
+              .add(node);
+        }
+      }
       String known =
-          nodes.stream()
-              .filter(node -> !reasons.getOrDefault(node, Reason.NONE).equals(Reason.NONE))
+          alike.values().stream()
               .limit(MAX_NAMES)
-              .map(
-                  node ->
-                      (nodes.size() == 1 ? "" : node + ": ")
-                          + names.getOrDefault(node, "")
-                          + reasons.getOrDefault(node, Reason.NONE).text())
+              .map(same -> prefix(same, nodes.size()) + earliest(same).text())
               .collect(Collectors.joining("; "));
       return known.isEmpty() ? "a check fails or the instance is drained" : known;
+    }
+
+    private Reason reasonOf(String node) {
+      return reasons.getOrDefault(node, Reason.NONE);
+    }
+
+    private Reason earliest(List<String> nodes) {
+      return nodes.stream()
+          .map(this::reasonOf)
+          .min(Comparator.comparing(one -> Objects.requireNonNullElse(one.since(), Instant.MAX)))
+          .orElseThrow();
+    }
+
+    private String prefix(List<String> nodes, int total) {
+      List<String> ids =
+          nodes.stream()
+              .map(node -> names.getOrDefault(node, ""))
+              .filter(id -> !id.isEmpty())
+              .distinct()
+              .toList();
+      return (total == 1 ? "" : Names.of(nodes) + ": ")
+          + (ids.isEmpty() ? "" : Names.of(ids) + ": ");
     }
   }
 

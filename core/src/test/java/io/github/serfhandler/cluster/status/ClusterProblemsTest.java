@@ -485,6 +485,22 @@ class ClusterProblemsTest {
                 + " rotation; for details, run: serf-handler why shop/web");
   }
 
+  @Test
+  void givesEqualErrorsOnceWithTheEarliestTime() {
+    String[] down = {"svc=shop/web:80", "down=shop/web:80"};
+    reasons =
+        Map.of(
+            "web1", Map.of("shop/web:80", "check failed at 2026-01-01T00:00:09Z: HTTP 500"),
+            "web2", Map.of("shop/web:80", "check failed at 2026-01-01T00:00:05Z: HTTP 503"),
+            "web3", Map.of("shop/web:80", "check failed at 2026-01-01T00:00:01Z: HTTP 500"));
+    assertThat(problems(node(1, ALIVE, down), node(2, ALIVE, down), node(3, ALIVE, down)))
+        .extracting(Problem::reason)
+        .containsExactly(
+            "web1, web3: check failed at 2026-01-01T00:00:01Z: HTTP 500;"
+                + " web2: check failed at 2026-01-01T00:00:05Z: HTTP 503;"
+                + " 3 of 3 stay in rotation (fail-open)");
+  }
+
   /** Consumers fail open: they never remove the last instances of a service from rotation. */
   @Test
   void drainedInstancesThatFailOpenAreNoOutage() {
@@ -497,7 +513,7 @@ class ClusterProblemsTest {
         .satisfies(problem(WARNING, SERVICE_DRAINED, "web1", "web2"))
         .hasToString(
             "web1, web2: all instances of shop/web are drained, so they stay in rotation"
-                + " (fail-open): web1: drained since yesterday; web2: drained since yesterday;"
+                + " (fail-open): web1, web2: drained since yesterday;"
                 + " 2 of 2 in rotation; to end the drain, run on each drained node:"
                 + " serf-handler undrain shop/web");
     assertThat(problems(web1, node(2, FAILED, "svc=shop/web:80"), node(3, ALIVE)))
