@@ -87,6 +87,16 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The manual, to which the dashboard links. -->
+      <resource>
+        <directory>../docs</directory>
+        <targetPath>io/github/serfhandler/network/ui/manual</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <!-- The dashboard's library and its licence, as they are in its WebJar. -->
       <plugin>

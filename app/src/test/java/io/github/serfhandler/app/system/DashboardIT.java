@@ -123,7 +123,7 @@ class DashboardIT {
   void showsTheNameLogoAndVersionOfTheProduct() {
     try (FakeAgent fake = FakeAgent.start()) {
       open(fake.rpcAddr(), "--config-fleet=shop-eu");
-      browser.awaitText("serf-handler " + Cli.version() + " shop-eu Overview");
+      browser.awaitText("serf-handler " + Cli.version() + " shop-eu Manual Overview");
       String icon = browser.eval("document.querySelector('link[rel=icon]').href");
       assertThat(browser.eval("getComputedStyle(document.querySelector('.brand')).backgroundImage"))
           .contains(icon);
@@ -221,10 +221,13 @@ class DashboardIT {
             "--rpc-addr=" + node.rpcAddr());
     browser.awaitText(
         "All is well",
-        "Rolling update of shop/zone to version 1 1 of 1 node, published from web1",
+        "Rolling update of shop/zone to version 1 staged on 1 of 1 node, started on web1",
+        "Configuration 1",
+        "shop/zone version 1 staged not published",
         "Current batch 1 web1");
     Files.createFile(seen);
     browser.awaitText("shop/zone was added");
+    Waiting.until("the publication", () -> assertThat(browser.text()).doesNotContain("staged"));
     for (String content : List.of("{\"rate\": 5}", "{\"rate\": 7}")) {
       Path file = Files.writeString(temp.resolve("content"), content);
       Run publish =
@@ -414,6 +417,8 @@ class DashboardIT {
     assertThat(named("nav a:has(.warning)")).isEqualTo("Services");
     assertThat(named("nav a:has(.critical)")).isEqualTo("Nodes");
     browser.type("input", TAB);
+    assertThat(named(":focus")).isEqualTo("Manual");
+    browser.press(TAB);
     for (String view : List.of("Services", "Nodes Network", "Configuration", "Recent")) {
       browser.press(TAB);
       browser.press(ENTER);
@@ -637,7 +642,7 @@ class DashboardIT {
         section("keys0", "[\"shop\", \"web\", 1, \"2026-01-01T00:00:00Z\"]"));
     browser.awaitText(
         "shop/web version 1", // The key with the name of the service has no problem.
-        "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in rotation web1",
+        "lb1 HAProxy reaches 0 of 3 shop/web 0 of 3 reachable web1",
         "web3 10.0.0.13:80 unreachable from lb1: connection refused");
     assertThat(named(".way :is(li, .service, .instance).critical"))
         .isEqualTo("lb1 shop/web web1 web2 web3");
@@ -800,7 +805,7 @@ class DashboardIT {
     // Most responses are lost.
     page.answer("turns", "[[\"web3\", 2, \"0b\"]]");
     browser.awaitText(
-        "2 of 4 nodes, published from lb1 Updated 1 web2 Current batch 1 web3 Waiting, in order 2 web1 lb1");
+        "staged on 2 of 4 nodes, started on lb1 Updated 1 web2 Current batch 1 web3 Waiting, in order 2 web1 lb1");
 
     page.answer("state", state(section("rollouts", rollout.formatted(1, true))));
     page.answer(
@@ -810,6 +815,138 @@ class DashboardIT {
     browser.awaitText(
         "Rollback of shop/db from version 13",
         "Not rolled back yet 1 web2 Rolled back 1 web3 Never updated 2");
+  }
+
+  private static String coded(ProblemCode code, String problem) {
+    return problem.replace("{", "{\"code\": \"" + code.word() + "\", ");
+  }
+
+  @Test
+  void marksTheNodesThatFailWithAStagedVersion() throws IOException {
+    CannedDashboard page =
+        show(
+            section(
+                "nodes",
+                down("web1", 1, "shop/web:80"),
+                web(2, "alive"),
+                down("web3", 3, "shop/web:80")),
+            """
+        "reasons": {"web1": {"shop/web:80": "status 500"}, "web3": {"shop/web:80": "status 500"}},
+        "keys0": [["shop", "db", 12, "2026-01-01T00:00:00Z"]],
+        "rollouts": [{"about": "shop/db", "version": 13, "having": 2, "nodes": 3, "from": "lb1"}]
+        """,
+            section(
+                "problems",
+                problem("warning", "service", "unhealthy", "shop/web", "web1"),
+                coded(
+                    ProblemCode.ROLLOUT_ROLLED_BACK,
+                    problem("note", "config", "rolled back", "shop/db", "web2"))));
+    String turns = "[[\"web1\", 1, \"b\"], [\"web2\", %d, \"a\"], [\"web3\", 0, \"c\"]]";
+    page.answer("turns", turns.formatted(1));
+    browser.open(page.url());
+    browser.awaitText(
+        "Current batch 2 web1 unhealthy web2 Waiting", "version 12, version 13 staged");
+    assertThat(icons(".chip")).isEqualTo("web1 red octagon, web2 blue circle, web3 grey circle");
+    assertThat(
+            browser.eval("[...document.querySelectorAll('.bar span')].map(one => one.className)"))
+        .isEqualTo("tried,critical,waiting");
+    assertThat(browser.text()).doesNotContain("published");
+    assertReadable(390);
+
+    page.answer("turns", turns.formatted(-1));
+    browser.open(page.url());
+    browser.awaitText("Rolled back 1 web2 failed", "shop/db has a note");
+  }
+
+  private static String healthChange(String node, String transition, int second, String error) {
+    return """
+        {"kind": "health", "about": "%1$s", "subject": "shop/web", "first": %3$d000, "last": %3$d000,
+         "text": "%1$s: shop/web:80 %2$s rotation: check failed at 2026-01-01T00:00:0%3$dZ: %4$s"}
+        """
+        .formatted(node, transition, second, error);
+  }
+
+  @Test
+  void groupsEqualErrorsAndShowsTheirCause() throws IOException {
+    show(
+        section(
+            "nodes",
+            down("web1", 1, "shop/web:80"),
+            down("web2", 2, "shop/web:80"),
+            down("web3", 3, "shop/web:80")),
+        """
+        "verdicts": [["web1", "shop/web:80", "fail_open", true]],
+        "reasons": {"web1": {"shop/web:80": "2026-01-01T00:00:01Z: disk full"},
+                    "web2": {"shop/web:80": "2026-01-01T00:01:00Z: no database"},
+                    "web3": {"shop/web:80": "2026-01-01T00:09:00Z: no database"}}
+        """,
+        section(
+            "problems",
+            problem("critical", "service", "down", "shop/web", "web1")
+                .replace("why", "2026-01-01T00:00:00Z: disk full"),
+            problem("warning", "node", "unrelated", "", "web3"),
+            coded(
+                ProblemCode.FAILED_AFTER_CHANGE,
+                problem("note", "service", "changed", "shop/web", "web2"))),
+        section(
+            "changes",
+            healthChange("web2", "stays in", 6, "status 500; fail-open"),
+            healthChange("web1", "left", 5, "status 500"),
+            "{\"kind\": \"config\", \"text\": \"shop/db was added\", \"first\": 4000, \"last\": 4000}",
+            healthChange("web3", "left", 3, "status 500"),
+            healthChange("web4", "left", 2, "status 503")));
+    assertThat(browser.text())
+        .contains("shop/web 0 of 3 healthy", "web1, web2: shop/web: check failed", "500 2 entries")
+        .containsOnlyOnce("disk full")
+        .containsOnlyOnce("no database")
+        .doesNotContain("stays in");
+    assertThat(named(".summary .problems > li")).isEqualTo("web1: web2: web3:");
+    assertThat(named(".changes li > div")).isEqualTo("web1, shop/db web3: web4:");
+    browser.eval("document.querySelector('.changes summary').click()");
+    browser.awaitText("web2: shop/web:80 stays in rotation");
+  }
+
+  /**
+   * A script that follows all links of the manual, and lists broken ones and unconverted markup.
+   */
+  private static final String MANUAL_FAULTS =
+      """
+      import('./manual.js').then(async ({ load }) => {
+        const [pages, links, found] = [new Map(), new Set(['?README.md']), []]
+        for (const link of links) {
+          const [name, id] = link.slice(1).split('#')
+          if (!pages.has(name)) {
+            const page = document.createElement('div')
+            pages.set(name, page)
+            preact.render(await load(name), page)
+            page.querySelectorAll('a[href^="?"]').forEach(a => links.add(a.getAttribute('href')))
+            for (const image of page.querySelectorAll('img')) await image.decode().catch(() => found.push(image.src))
+            page.querySelectorAll('pre, code').forEach(code => code.remove())
+            const fault = /.{0,30}(`|[*]{2}|][(]|<[!/]|[|]--|has no such page)/.exec(page.textContent)
+            if (fault) found.push(`${name}: ${fault[0]}`)
+          }
+          if (id && !pages.get(name).querySelector(`[id="${id}"]`)) found.push(link)
+        }
+        return found
+      }).catch(String).then(found => (window.faults = found))\
+      """;
+
+  @Test
+  void linksToTheManualThatTheNodeServes() {
+    try (FakeAgent fake = FakeAgent.start()) {
+      open(fake.rpcAddr());
+      browser.awaitText("Manual");
+      browser.open(browser.eval("document.querySelector('header a').href"));
+      browser.awaitText("Use the dashboard");
+      browser.type("a[href='?how-to/dashboard.md']", ENTER);
+      browser.awaitText("Behind a reverse proxy", "red octagon", "proxy_pass");
+      assertReadable(390);
+      browser.eval(MANUAL_FAULTS);
+      Waiting.until(
+          "all pages", () -> assertThat(browser.eval("'faults' in window")).isEqualTo("true"));
+      assertThat(browser.eval("window.faults")).isEmpty();
+      assertThat(browser.log()).noneMatch(line -> line.contains("Content Security Policy"));
+    }
   }
 
   /** Serf ignores coordinate adjustments that would make the round-trip time negative. */
@@ -972,7 +1109,7 @@ class DashboardIT {
       PackagedProgram agent = open(fake.rpcAddr(), "--config=" + settings);
       browser.awaitText("web.cfg is out of date", "unknown keyword", "s0:80", "s3:80 +14 more");
       browser.awaitText(
-          "shop/api 2 of 2 in rotation b 127.0.0.1:1 c 127.0.0.1:1 drained, but still in rotation (fail-open)",
+          "shop/api 0 of 2 healthy b 127.0.0.1:1 c 127.0.0.1:1 drained, but still in rotation (fail-open)",
           "shop/web 0 of 1 in rotation b 127.0.0.1:80 drained");
       assertThat(browser.text()).doesNotContain("[NOTICE]", "[ALERT]", "found in configuration");
       browser.eval("document.querySelector('.local summary').click()");
@@ -1014,6 +1151,8 @@ class DashboardIT {
         browser.type("nav a[href='#nodes']", ENTER);
         awaitNamed("nav [aria-current]", "Nodes");
         assertThat(browser.eval("location.pathname + location.hash")).isEqualTo("/cluster/#nodes");
+        assertThat(browser.eval("document.querySelector('header a').pathname"))
+            .isEqualTo("/cluster/manual.html");
       }
       assertThat(agent.terminate()).isZero();
       browser.awaitText("The proxy in front of serf-handler returned status 503");

@@ -310,6 +310,7 @@ final class PageState implements AutoCloseable {
         .put("first", change.since())
         .put("last", change.time())
         .put("about", change.node().isEmpty() ? change.subject() : change.node())
+        .put("subject", change.subject())
         .put("times", 1)
         .build();
   }

@@ -20,7 +20,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
-/** The files of the web page, each loaded when it is first requested. Thread-safe. */
+/**
+ * The files of the web page and the manual, each loaded when it is first requested. Thread-safe.
+ */
 final class StaticFiles {
   /** The URL path prefix of the files. */
   static final String FOLDER = "/ui/";
@@ -34,10 +36,17 @@ final class StaticFiles {
 
   private static final Map<String, String> TYPES =
       Map.of(
-          "index.html", "text/html; charset=utf-8",
-          "start.html", "text/html; charset=utf-8",
-          "dashboard.css", "text/css; charset=utf-8",
-          "icon.svg", "image/svg+xml");
+          "html", "text/html; charset=utf-8",
+          "css", "text/css; charset=utf-8",
+          "js", "text/javascript; charset=utf-8",
+          "svg", "image/svg+xml",
+          "png", "image/png");
+
+  private static final Set<String> OTHER_FILES =
+      Set.of("index.html", "start.html", "manual.html", "manual.js", "dashboard.css", "icon.svg");
+
+  /** Matches the files that the build copies from {@code docs/}, and no path outside them. */
+  private static final Pattern MANUAL = Pattern.compile("manual/([\\w-]+/)?[\\w-]+\\.[a-z.]+");
 
   private static final Set<String> SCRIPTS =
       Set.of(
@@ -88,11 +97,16 @@ final class StaticFiles {
   }
 
   private CompletionStage<ServerResponse> file(ServerRequest request, String name) {
-    String type = SCRIPTS.contains(name) ? "text/javascript; charset=utf-8" : TYPES.get(name);
-    if (type == null) {
+    String type =
+        TYPES.getOrDefault(name.substring(name.lastIndexOf('.') + 1), "text/plain; charset=utf-8");
+    ServerResponse response;
+    if (SCRIPTS.contains(name) || OTHER_FILES.contains(name)) {
+      response = responses.computeIfAbsent(name, unused -> load(name, type));
+    } else if (MANUAL.matcher(name).matches() && StaticFiles.class.getResource(name) != null) {
+      response = load(name, type); // The manual is read too rarely to be kept in memory.
+    } else {
       throw new HttpException(404, "there is nothing at this path");
     }
-    ServerResponse response = responses.computeIfAbsent(name, unused -> load(name, type));
     Map<String, String> headers = response.headers();
     return request.header("If-None-Match").orElse("").equals(headers.get("ETag"))
         ? new ServerResponse(304, type, headers, new byte[0]).now()

@@ -22,10 +22,10 @@ export function withLevels(keys) {
 export function Configuration({ shown, count = MAX_ROWS }) {
   const sorted = withLevels(shown).sort(worstFirst)
   return html`<section class="config"><h2>Configuration <span class="count">${plural(shown.length, 'key')}</span></h2>
-    <ul class="rows card"><${First} of=${sorted} count=${count} as=${({ name, product, key, version, time, pairName, level }) => html`<li><a href=${link('config', name)}>
-      <span class="name">${product}${pairName ? ': ' : '/'}<b>${pairName ? safe(pairName) : key}</b>${level && html` <span class=${'state ' + level}><${Mark} of=${level}/>has a problem</span>`}</span>
-      <span>version ${version}</span>
-      <time title=${time}>${clock(time)}</time></a></li>`}/></ul>
+    <ul class="rows card"><${First} of=${sorted} count=${count} as=${({ name, product, key, version, staged, time, pairName, level }) => html`<li><a href=${link('config', name)}>
+      <span class="name">${product}${pairName ? ': ' : '/'}<b>${pairName ? safe(pairName) : key}</b>${level && html` <span class=${'state ' + level}><${Mark} of=${level}/>has a ${level === 'note' ? 'note' : 'problem'}</span>`}</span>
+      <span>${[version >= 0 && `version ${version}`, staged >= 0 && `version ${staged} staged`].filter(Boolean).join(', ')}</span>
+      <time title=${time}>${time ? clock(time) : 'not published'}</time></a></li>`}/></ul>
   </section>`
 }
 
@@ -98,7 +98,7 @@ const SIGNS = { '+': 'added', '−': 'removed' }
 
 export function ConfigDetails({ name }) {
   const [product, key] = name.split('/')
-  const current = state.keys.find(one => one.name === name)?.version
+  const { version: current, staged } = state.keys.find(one => one.name === name) ?? {}
   const query = `product=${encodeURIComponent(product)}&name=${encodeURIComponent(key)}`
   const data = useData(`config?${query}`, current + state.problems.filter(({ about }) => about === name).map(({ problem, reason }) => problem + reason).join())
   const newest = current ?? data.versions?.[0]?.version // The list has no deleted keys.
@@ -109,11 +109,12 @@ export function ConfigDetails({ name }) {
   const before = versions[selected + 1]?.content
   return html`<h2>${safe(name)}</h2>
     <${ProblemsOf} name=${name} where=${isOfKey}/>
+    ${staged >= 0 && html`<p class="quiet">Version ${staged} is staged by a rolling update, and is not published.</p>`}
     ${data.error && html`<p class="bad">${safe(data.error)}</p>`}
     <ol class="versions">${versions.map((one, i) => html`<li><button aria-pressed=${i === selected} onClick=${() => select(i)}>
       ${one.version === undefined ? `file on ${safe(state.process.self)}` : `${one.deleted ? 'deleted, ' : ''}version ${one.version}`}</button>
       ${one.version !== undefined && html` <span>${clock(one.time)}, ${safe(one.origin)}</span>`}</li>`)}</ol>
-    ${compares ? html`<${Comparison} key=${newest} query=${query} current=${newest}/>` : html`<button onClick=${() => compare(true)}>Compare all nodes</button>`}
+    ${compares ? html`<${Comparison} key=${newest} query=${query} current=${newest}/>` : newest >= 0 && html`<button onClick=${() => compare(true)}>Compare all nodes</button>`}
     ${version < newest && !deleted && html`<p class="remedy">To roll back to version ${version}: <${Command} text=${`serf-handler config rollback ${product} ${key} --to=${version}`}/></p>`}
     ${data.showsContents === false && html`<p class="quiet">To show values here, set <code>api.kv: on</code>.</p>`}
     ${content !== undefined && html`<h3>${before ? `Changes from version ${versions[selected + 1].version}` : 'Content'}</h3>

@@ -76,7 +76,7 @@ const VIEWS = {
     title: 'Services',
     items: () => state.services,
     Content: ({ found }) => found.services.length > 0
-      ? html`<${Services} shown=${found.services} count=${MANY}/>`
+      ? html`<${Services} shown=${found.services} isBrief count=${MANY}/>`
       : html`<${Empty}>No node announces a service. Define services in the settings, or register them through the HTTP API.</>`,
   },
   nodes: {
@@ -177,7 +177,8 @@ function Page({ place }) {
   return html`<header><${Brand}/> <span class="version">${state.process.version}</span> ${cluster && html`<span class="cluster" title="Cluster">${cluster}</span>`}
       <input ref=${input} type="search" placeholder="Search nodes, services, keys  /" aria-label="Search"
         value=${filter} onInput=${event => setFilter(event.target.value)}
-        onKeyDown=${event => event.key === 'Enter' && openResult(found, filter)}/></header>
+        onKeyDown=${event => event.key === 'Enter' && openResult(found, filter)}/>
+      <a href="manual.html" target="_blank">Manual</a></header>
     <${Navigation} current=${shown} onClick=${() => { setFilter(''); scrollTo(0, 0) }}/>
     <main class=${`${shown ? 'single' : 'overview'} ${oldSince() ? 'old' : ''}`}>
       <div class="top"><${Summary} isBrief=${shown !== ''}/>${['', 'configuration'].includes(shown) && html`<${Rollouts}/>`}</div>

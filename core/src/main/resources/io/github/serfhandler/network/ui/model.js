@@ -150,6 +150,7 @@ function service(name, instances, uses, problems, listed) {
     instances,
     users: users.sort((a, b) => !a.program - !b.program || worstFirst(a, b)),
     inUse,
+    problems,
     level: worst([levelOf(problems), isOut && listed(stays ? 'warning' : 'critical'), ...instances.map(degraded)]),
   }
 }

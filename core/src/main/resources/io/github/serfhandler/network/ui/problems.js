@@ -1,12 +1,13 @@
 // The problems that serf-handler reports, and the recent changes.
 
 import { html } from './html.js'
-import { grouped, levelOf, safe } from './model.js'
+import { grouped, isOfService, levelOf, safe } from './model.js'
 import { state } from './state.js'
-import { clock, day, duration, explanation, First, link, list, Mark, number, plural, Remedy, Since, TIME } from './text.js'
+import { clock, day, duration, explanation, First, link, list, Mark, number, plural, Remedy, Since, TIME, withoutTimes } from './text.js'
 
 const FEW = 8
 const FEW_PROBLEMS = 4
+const GROUP_MILLIS = 60000
 
 /** The details panel that a problem or a change links to, by its kind. */
 const TARGETS = {
@@ -67,11 +68,20 @@ function excuse(node) {
 const Unavailable = () => [...grouped([...state.nodes.values()].filter(node => node.isAway), excuse)].map(([why, nodes]) =>
   html`<p class="unavailable quiet">${list(nodes.map(node => node.name))} ${nodes.length > 1 ? 'are' : 'is'} unavailable. ${why}</p>`)
 
+/** Returns the problems, the most severe first, except that a note about a likely cause follows the first problem of its service. */
+function ordered() {
+  const causes = grouped(state.problems.filter(({ code }) => code === 'failed_after_change'), ({ about }) => about)
+  return [...new Set(state.problems.flatMap(one => [one, ...(isOfService(one) && causes.get(one.about) || [])]))]
+}
+
+/** Returns the problems that the summary shows without a click. */
+export const topProblems = isBrief => (state.lost ? [] : ordered().slice(0, isBrief ? 1 : FEW_PROBLEMS))
+
 /** The overall status, and the list of problems and notes below it. A brief summary lists only the most severe one. */
 export function Summary({ isBrief }) {
   const { lost } = state
   const lostProblem = lost && { severity: 'critical', kind: 'agent', problem: lost.reason, nodes: [], reason: '', remedy: '', since: lost.since }
-  const problems = lost ? [lostProblem, ...state.problems] : state.problems
+  const problems = lost ? [lostProblem, ...ordered()] : ordered()
   const [mark, words] = verdict()
   const products = new Set(state.services.map(({ product }) => product)).size
   const notes = lost ? 0 : problems.filter(({ severity }) => severity === 'note').length
@@ -90,13 +100,50 @@ export function Summary({ isBrief }) {
 /** Returns the length of the period that an entry describes. */
 const extent = ({ first, last }) => last - first >= 1000 ? `(${duration(last - first)})` : ''
 
-function Change(change, i, all) {
-  const { kind, text, about, last } = change
-  const isOtherDay = day(last) !== day(all[i - 1]?.last ?? Date.now())
+/** Returns what an entry says about its node; empty for other entries. */
+const statement = ({ text, about, subject = about }) => (about !== subject && text.startsWith(about) ? text.slice(about.length) : '')
+
+/** Returns what the entries of a group share. That of an instance has the form "NODE: TRANSITION: CAUSE; CONSEQUENCE". */
+const cause = change => (change.kind === 'health' && /^: .+?: ([^;]+)/.exec(statement(change))?.[1]) || statement(change)
+
+/**
+ * Groups the entries of one minute that have the same subject and cause, such as one error on all instances of a service.
+ * A group ends at another cause and at a configuration change, so that the order of cause and effect stays visible.
+ */
+function groupChanges(changes) {
+  const groups = []
+  const open = new Map() // By subject.
+  for (const change of changes) {
+    if (['config', 'rollout'].includes(change.kind)) open.clear()
+    const key = extent(change) ? '' : withoutTimes(cause(change))
+    let group = open.get(change.subject)
+    if (!key || group?.key !== key || group.entries[0].last - change.last > GROUP_MILLIS) {
+      group = { key, entries: [] }
+      groups.push(group.entries)
+      if (statement(change)) open.set(change.subject, group)
+    }
+    group.entries.push(change)
+  }
+  return groups
+}
+
+/** Several entries as one sentence, which can be expanded. */
+function Group({ entries }) {
+  const oldest = entries.at(-1)
+  const isSame = new Set(entries.map(one => withoutTimes(statement(one)))).size === 1
+  const nodes = list([...new Set(entries.map(({ about }) => about))].sort())
+  return html`${explanation(nodes + (isSame ? statement(oldest) : `: ${oldest.subject}: ${cause(oldest)}`))}
+    <details><summary>${entries.length} entries</summary>${entries.map(one => html`<p><${Linked} ...${one}/></p>`)}</details>`
+}
+
+function Change(entries, i, all) {
+  const [change] = entries
+  const { last } = change
+  const isOtherDay = day(last) !== day(all[i - 1]?.[0].last ?? Date.now())
   return html`${isOtherDay && html`<li class="day">${day(last)}</li>`}
     <li><time title=${new Date(last).toISOString()}>${TIME.format(last)}</time>
-    <span><${Linked} ...${{ kind, text, about }}/>
-      ${extent(change) && html` <span class="age">${extent(change)}</span>`}</span></li>`
+    <div>${entries.length > 1 ? html`<${Group} entries=${entries}/>` : html`<${Linked} ...${change}/>`}
+      ${extent(change) && html` <span class="age">${extent(change)}</span>`}</div></li>`
 }
 
 /** The problems that match a search. */
@@ -105,5 +152,5 @@ export const Problems = ({ shown }) =>
 
 export const Changes = ({ shown, count = FEW }) => html`<section class="changes"><h2>Recent changes</h2>
     ${state.changes.length === 0 && html`<p class="quiet">No changes since serf-handler started (${clock(state.process.started)}).</p>`}
-    <ol class="card"><${First} of=${shown} count=${count} as=${Change}/></ol>
+    <ol class="card"><${First} of=${groupChanges(shown)} count=${count} as=${Change}/></ol>
   </section>`

@@ -1,7 +1,7 @@
 // Rolling updates in progress: the nodes that are updated, those in the current batch, and those that are waiting.
 
 import { html } from './html.js'
-import { grouped, safe } from './model.js'
+import { grouped, safe, worstFirst } from './model.js'
 import { state, useData } from './state.js'
 import { First, link, NodeLink, number, plural } from './text.js'
 
@@ -30,26 +30,41 @@ function useTurns({ about, having, nodes, isReturn }) {
   return turns
 }
 
-const Lane = ([title, mark, names]) => html`<div key=${title}><h3>${title} <span class="count">${number(names.length)}</span></h3>
-  <ul><${First} of=${names} count=${FEW} as=${name => html`<li><${NodeLink} name=${name} mark=${mark}/></li>`}/></ul></div>`
+/** Returns the level and the word of a failure on a node that has staged one of the keys; nothing if it has no failure. */
+function failure(node, hasRolledBack, keys) {
+  const isOwnRollback = ({ code, about }) => code === 'rollout_rolled_back' && keys.some(key => key.about === about)
+  if (node.loss) return { level: node.loss, word: `node ${node.state}` }
+  // The note about a rollback outlasts its update, so it says nothing about a node that has staged the next version.
+  if (hasRolledBack && node.problems.some(isOwnRollback)) return { level: 'critical', word: 'failed' }
+  if (node.instances.some(({ word, level }) => word === 'unhealthy' && level === 'critical')) return { level: 'critical', word: 'unhealthy' }
+  if (node.problems.some(({ kind, severity }) => kind === 'file' && severity === 'critical')) return { level: 'critical', word: 'file not applied' }
+  if (node.instances.some(({ outlierFor, level }) => outlierFor.length > 0 && level === 'warning')) return { level: 'warning', word: 'outlier' }
+}
+
+const Lane = ([title, mark, nodes]) => html`<div key=${title}><h3>${title} <span class="count">${number(nodes.length)}</span></h3>
+  <ul><${First} of=${nodes} count=${FEW} as=${({ name, level, word }) => html`<li><${NodeLink} name=${name} mark=${level || mark} word=${word}/></li>`}/></ul></div>`
 
 /** The rolling update of a product, which can include several keys. */
 function Rollout({ keys }) {
   const { having, nodes, from } = keys[0]
   const turns = useTurns(keys[0])
-  const names = isWanted => turns.filter(([, turn]) => isWanted(turn)).map(([name]) => name)
+  const all = turns.map(([name, turn]) =>
+    ({ name, turn, level: '', ...(turn !== 0 && state.nodes.has(name) && failure(state.nodes.get(name), turn < 0, keys)) })).sort(worstFirst)
+  const where = isWanted => all.filter(({ turn }) => isWanted(turn))
   const current = Math.max(1, ...turns.map(([, turn]) => turn))
-  const [returned, waiting, tried] = [names(turn => turn < 0), names(turn => turn === 0), names(turn => turn === current)]
+  const [returned, waiting, staged, tried] = [turn => turn < 0, turn => turn === 0, turn => turn > 0, turn => turn === current].map(where)
   const isReturn = keys[0].isReturn || returned.length > 0
   const lanes = isReturn
-    ? [['Not rolled back yet', 'tried', names(turn => turn > 0)], ['Rolled back', 'out', returned], ['Never updated', 'out', waiting]]
-    : [['Updated', 'done', names(turn => turn > 0 && turn < current)], ['Current batch', 'tried', tried], ['Waiting, in order', 'out', waiting]]
-  const count = turns.length >= nodes ? names(turn => turn > 0).length : having
-  const trying = isReturn ? 0 : Math.min(tried.length, count)
-  const parts = { done: count - trying, tried: trying, waiting: nodes - count }
+    ? [['Not rolled back yet', 'tried', staged], ['Rolled back', 'out', returned], ['Never updated', 'out', waiting]]
+    : [['Updated', 'done', where(turn => turn > 0 && turn < current)], ['Current batch', 'tried', tried], ['Waiting, in order', 'out', waiting]]
+  const count = turns.length >= nodes ? staged.length : having
+  const at = (level, some) => some.filter(one => one.level === level).length
+  const [critical, warning] = [at('critical', staged), at('warning', staged)]
+  const trying = isReturn ? 0 : Math.min(at('', tried), count)
+  const parts = { done: count - trying - critical - warning, tried: trying, warning, critical, waiting: nodes - count }
   return html`<section class="rollout card">
     <div class="headline"><h2>${isReturn ? 'Rollback' : 'Rolling update'} of ${keys.map(({ about, version }, i) => html`${i > 0 && ', '}<a href=${link('config', about)}>${about}</a> ${isReturn ? 'from' : 'to'} version ${version}`)}</h2>${' '}
-      <span class="quiet">${number(count)} of ${plural(nodes, 'node')}, published from ${safe(from)}</span></div>
+      <span class="quiet">staged on ${number(count)} of ${plural(nodes, 'node')}, started on ${safe(from)}</span></div>
     <div class="bar" aria-hidden="true">${Object.entries(parts).map(([part, flexGrow]) => flexGrow > 0 && html`<span class=${part} style=${{ flexGrow }}/>`)}</div>
     ${turns.length > 0 && html`<div class="lanes">${lanes.map(Lane)}</div>`}
   </section>`

@@ -3,9 +3,9 @@
 import { html } from './html.js'
 import { Checks } from './local.js'
 import { endpoint, grouped, isOfService, safe, worstFirst } from './model.js'
-import { AsOf, ProblemsOf } from './problems.js'
+import { AsOf, ProblemsOf, topProblems } from './problems.js'
 import { state } from './state.js'
-import { Command, explanation, First, link, list, Mark, number, plural, Zone } from './text.js'
+import { Command, explanation, First, link, list, Mark, number, plural, withoutTimes, Zone } from './text.js'
 
 const FEW = 8
 const MAX_USERS = 3 // In a row; the details have all of them.
@@ -21,7 +21,15 @@ const AVOIDED = {
   ejected: 'ejected by HAProxy on this node, because its requests failed',
 }
 
-const inUse = service => `${number(service.inUse)} of ${number(service.instances.length)} in rotation`
+/** Returns how many instances are in rotation, unless that would make a failing service look healthy. */
+function caption({ instances, users, inUse, problems, level }) {
+  const share = count => `${number(count)} of ${number(instances.length)}`
+  const healthy = instances.filter(one => one.works).length
+  if (instances.some(one => one.isInUse && !one.works)) return `${share(healthy)} healthy`
+  if (level === 'critical' && inUse > 0 && users.length > 0 && users.every(user => user.level && user.reached === 0)) return `${share(0)} reachable`
+  return problems.some(({ code }) => code === 'requests_failing') ? 'requests fail' : `${share(inUse)} in rotation`
+}
+
 /** Returns how many instances a consumer reaches, and which ones are counted if some are out of rotation. */
 function reaches({ reached, instances, skipsSome }) {
   if (instances === 0) return 'no instance to check'
@@ -67,9 +75,15 @@ function Users({ service: { name, users } }) {
       <span class="sees">${missing ? `${number(missing)} cannot reach all` : others.length === 1 ? reaches(others[0]) : others[0].instances > 0 ? 'reach all in rotation' : 'no instance to check'}</span></a></li>`}</ul>`
 }
 
-/** A line for each finding, with the instances that it is about; then the others. */
-function Instances({ service: { name, instances } }) {
-  const lines = [...grouped([...instances].sort((a, b) => worstFirst(a, b) || a.works - b.works), finding)]
+/** A line for each finding, with the instances that it is about; then the others. It omits errors that the listed problems quote. */
+function Instances({ service: { name, instances }, listed }) {
+  const quotes = listed.filter(({ about }) => about === name).map(({ reason }) => withoutTimes(reason))
+  const shown = new Map() // Errors that differ only in their times share a line.
+  for (const [error, same] of grouped(instances, one => withoutTimes(one.why))) {
+    const why = quotes.some(quote => quote.includes(error)) ? '' : same.map(one => one.why).sort()[0]
+    same.forEach(one => shown.set(one, finding({ ...one, why })))
+  }
+  const lines = [...grouped([...instances].sort((a, b) => worstFirst(a, b) || a.works - b.works), one => shown.get(one))]
   const findings = lines.filter(([text]) => text)
   const hidden = findings.slice(MAX_FINDINGS).flatMap(([, some]) => some).length
   const more = text => html`<a class="rest" href=${link('service', name)}>${text}</a>`
@@ -84,22 +98,23 @@ function Instances({ service: { name, instances } }) {
     ${lines.filter(([text]) => !text).map(Line)}</ul>`
 }
 
-const Way = service => html`<li class="way" key=${service.name}>
+const Way = (service, listed) => html`<li class="way" key=${service.name}>
   ${service.users.length > 0 && html`<${Users} service=${service}/> <span class="arrow in"/>`}
   <a class=${'service ' + service.level} href=${link('service', service.name)}>
     <span class="name"><${Mark} of=${service.level || (service.instances.some(one => one.works) ? 'fine' : 'out')}/>${service.product}/<b>${service.service}</b></span>${' '}
-    <span class="sees">${inUse(service)}</span></a>
-  <span class="arrow"/> <${Instances} service=${service}/></li>`
+    <span class="sees">${caption(service)}</span></a>
+  <span class="arrow"/> <${Instances} service=${service} listed=${listed}/></li>`
 
 const hasBalancer = service => service.users.some(user => user.program)
 
-/** The services: first those with problems, then those behind a load balancer. */
-export function Services({ shown, count = FEW }) {
+/** The services: first those with problems, then those behind a load balancer. `isBrief` is that of the summary above them. */
+export function Services({ shown, isBrief, count = FEW }) {
   const sorted = [...shown].sort((a, b) => worstFirst(a, b) || hasBalancer(b) - hasBalancer(a) || !a.users.length - !b.users.length)
+  const listed = topProblems(isBrief)
   const isUsed = shown.some(service => service.users.length > 0)
   return html`<section class=${isUsed ? 'services' : 'services unused'}><h2>Services<${AsOf}/></h2>
     <div class="card"><div class="way heads" aria-hidden="true">${isUsed && html`<span>Consumers</span>`}<span>Service</span><span>Instances</span></div>
-      <ul><${First} of=${sorted} count=${count} as=${Way}/></ul></div>
+      <ul><${First} of=${sorted} count=${count} as=${service => Way(service, listed)}/></ul></div>
   </section>`
 }
 
@@ -123,7 +138,7 @@ export function ServiceDetails({ name }) {
   const service = state.services.find(one => one.name === name)
   if (!service) return html`<h2>${safe(name)}</h2><${ProblemsOf} name=${name} where=${isOfService}/><p>No node announces this service.</p>`
   const instances = [...service.instances].sort((a, b) => worstFirst(a, b) || a.works - b.works)
-  return html`<h2>${name}</h2><p class="quiet">${inUse(service)}</p><${ProblemsOf} name=${name} where=${isOfService}/>
+  return html`<h2>${name}</h2><p class="quiet">${caption(service)}</p><${ProblemsOf} name=${name} where=${isOfService}/>
     ${service.users.length > 0 && html`<h3>Consumers</h3><ul class="instances"><${First} of=${[...service.users].sort(worstFirst)} count=${FEW} as=${use =>
       html`<${UseDetails} use=${use}><a href=${link('node', use.node)}>${safe(use.node)}</a></>`}/></ul>`}
     <h3>Instances</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>

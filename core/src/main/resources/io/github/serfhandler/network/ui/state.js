@@ -10,12 +10,12 @@ export const state = {
   ready: false,
   revision: 0, // Changes with everything from the server.
   nodes: new Map(), // by name, in natural order
-  services: [], // { name, product, service, instances, users, inUse, level }
+  services: [], // { name, product, service, instances, users, inUse, problems, level }
   uses: [], // The reachability reports of consumers: { node, program, service, instances, reached, unreached }
   verdicts: [], // For instances whose announced state does not explain it: [node, service, verdict, is in rotation]
   problems: [],
   changes: [],
-  keys: [], // of the configuration: { name, product, key, version, time, pairName }
+  keys: [], // of the configuration: { name, product, key, version, time, pairName, staged }; a key that is only staged has no version
   files: [],
   checks: [], // Those of this node.
   stores: [], // The configuration sources that this node watches.
@@ -128,6 +128,17 @@ const keySections = new Map()
 
 let rows = [] // The nodes as the server sends them.
 
+/** Returns the published keys and those that a rolling update adds, sorted by name. */
+function allKeys() {
+  const keys = new Map([...keySections.values()].flat().map(one => [one.name, one]))
+  for (const { about: name, version, having } of state.rollouts) {
+    const [product, key] = name.split('/')
+    const isPublished = keys.get(name)?.version >= version
+    if (having > 0 && !isPublished) keys.set(name, { name, product, key, pairName: '', ...keys.get(name), staged: version })
+  }
+  return [...keys.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
 /** Merges a response into the state; returns whether something has changed. */
 function update({ index, nodes, ...sections }) {
   if (state.process.page && sections.process && sections.process.page !== state.process.page) loadAgain()
@@ -138,8 +149,8 @@ function update({ index, nodes, ...sections }) {
       sections.keys = [] // Made below.
     }
   }
-  if (sections.keys) sections.keys = [...keySections.values()].flat().sort((a, b) => (a.name < b.name ? -1 : 1))
   Object.assign(state, sections)
+  if (sections.keys || sections.rollouts) state.keys = allKeys()
   rows = nodes ?? rows
   if (nodes || sections.problems || sections.reasons || sections.verdicts || sections.uses) Object.assign(state, derive(rows, state))
   state.ready ||= Boolean(state.process.self)

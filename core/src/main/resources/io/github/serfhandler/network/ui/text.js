@@ -34,9 +34,14 @@ export function duration(millis) {
   return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1440)} days`
 }
 
+const TIMESTAMP = /\d{4}-\d\d-\d\dT[\d:.]+Z/g
+
+/** Removes the timestamps from a message, so that the same error at two times compares as equal. */
+export const withoutTimes = text => text.replace(TIMESTAMP, '')
+
 /** Escapes a message from a node, and converts its UTC timestamps to the browser's time zone. */
 export const explanation = text =>
-  safe(text).replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, time => (Date.parse(time) ? clock(time) : time))
+  safe(text).replace(TIMESTAMP, time => (Date.parse(time) ? clock(time) : time))
 
 /** Shows when something began. A missing time means that it began before serf-handler started. */
 export function Since({ time }) {
@@ -70,7 +75,8 @@ export function Mark({ of: kind }) {
     <path d=${outline}/></svg>`
 }
 
-export const NodeLink = ({ name, mark }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}</a>`
+export const NodeLink = ({ name, mark, word }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}
+  ${word && html` <span class=${'state ' + mark}>${word}</span>`}</a>`
 
 /** The zone of a node, to follow its name; nothing if the node has none. */
 export const Zone = ({ of: { zone } }) => zone !== '' && html` <span class="zone" title=${'zone ' + zone}>${zone}</span>`

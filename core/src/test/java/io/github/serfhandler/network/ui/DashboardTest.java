@@ -240,6 +240,9 @@ class DashboardTest {
         "/ui/config.js",
         "/ui/html.js",
         "/ui/local.js",
+        "/ui/manual.html",
+        "/ui/manual.js",
+        "/ui/manual/README.md",
         "/ui/model.js",
         "/ui/network.js",
         "/ui/nodes.js",
@@ -274,6 +277,9 @@ class DashboardTest {
   void redirectsToThePageAndServesNothingElse() throws Exception {
     assertThat(get("/").headers().firstValue("Location")).contains("ui/");
     assertThat(get("/ui").headers().firstValue("Location")).contains("ui/");
+    for (String path : List.of("missing.md", "how-to", "..%2FDashboard.class")) {
+      assertThat(get("/ui/manual/" + path).statusCode()).as(path).isEqualTo(404);
+    }
     assertThat(get("/ui/preact/LICENSE").statusCode()).isEqualTo(404);
     assertThat(get("/ui/..%2Fui%2FDashboard.class").statusCode()).isEqualTo(404);
     assertThat(get("/ui/..%2Fui%2Findex.html").statusCode()).isEqualTo(404);
