@@ -80,6 +80,8 @@ build() {
 newer_sources() {
   if [ "$compiles_all" = true ] && built_partially "$stamp" built; then echo "$stamp"; fi
   if { [ "$compares_commit" = true ] || [ "$compiles_all" = false ]; } && names_another_commit; then echo "$stamp"; fi
+  # The jar includes the manual, but an ordinary start need not wait for a changed page.
+  [ "$compares_commit" = false ] || find "$home/docs" -newer "$stamp" -print -quit 2>/dev/null || :
   find "$home/pom.xml" "$home"/*/pom.xml "$home/client/src/main" "$home/core/src/main" "$home/app/src/main" \
     -newer "$stamp" -print -quit 2>/dev/null
 }
