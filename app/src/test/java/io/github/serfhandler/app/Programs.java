@@ -53,6 +53,7 @@ public final class Programs
           "-Xlog:disable",
           "-Xmx64m",
           "-Xss256k",
+          "-Dserf-handler.ignore-dev-clusters=true",
           // A class data archive that is mapped at its original address needs no relocation.
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0",

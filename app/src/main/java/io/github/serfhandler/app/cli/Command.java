@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ public final class Command {
   private @Nullable Setting<?> isolatedBy;
   private boolean acceptsInsecureSettings;
   private boolean isOptional;
+  private @Nullable BiConsumer<Command, Invocation> preamble;
   private WrongSettings wrongSettings = WrongSettings.FAIL;
 
   /** What a command does if the settings file has an error. */
@@ -142,6 +144,12 @@ public final class Command {
     return this;
   }
 
+  /** Sets an action that runs before the command, once its settings are loaded. */
+  public Command precededBy(BiConsumer<Command, Invocation> action) {
+    preamble = action;
+    return this;
+  }
+
   public String name() {
     return name;
   }
@@ -195,6 +203,9 @@ public final class Command {
   }
 
   int run(Invocation invocation) throws IOException, InterruptedException {
+    if (preamble != null) {
+      preamble.accept(this, invocation);
+    }
     return work.run(invocation);
   }
 }

@@ -14,16 +14,24 @@ import io.github.serfhandler.app.commands.service.UnitCommand;
 import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.doctor.SettingsCheck;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,8 +133,12 @@ final class AgentCommand {
       stop.reloadOnHangup();
     } else {
       CompletableFuture<Void> unused = cluster.first().onExit().thenRun(stop::request);
+      if (cluster.nodes().size() > 1
+          && !DevSettings.isThrowaway(invocation.settings(), invocation.value(EMPTY))) {
+        copyConfiguration(invocation, cluster);
+      }
       startHandlers(cluster, DevSettings.otherApiPort(invocation.settings(), settings));
-      Welcome.saveEnvironment(settings);
+      Welcome.saveEnvironment(settings, cluster);
     }
     int status =
         Daemon.run(
@@ -179,6 +191,34 @@ final class AgentCommand {
       Map<String, String> environment = new HashMap<>(System.getenv());
       SettingsTable.ALL.forEach(setting -> environment.remove(setting.variable()));
       cluster.startHandlers(launcher, environment, apiPort);
+    }
+  }
+
+  /**
+   * Gives the other development nodes the keys that the first has kept from an earlier run. They
+   * start empty and have no peer port, and gossip repairs only a few keys per second.
+   */
+  private static void copyConfiguration(Invocation invocation, DevCluster cluster)
+      throws InterruptedException {
+    try {
+      ConfigStore store = invocation.configStore();
+      Replica first = Factories.replica(Settings.defaults(), store);
+      List<Update> updates = new ArrayList<>();
+      for (String product : cluster.commonProducts()) {
+        for (String name : store.names(product)) {
+          first.newest(new Key(product, name)).ifPresent(updates::add);
+        }
+      }
+      for (int i = 1; i < cluster.nodes().size() && !updates.isEmpty(); i++) {
+        Path directory = cluster.directory().resolve(cluster.nodes().get(i).name());
+        Settings other = Settings.defaults().with(SettingsTable.CONF_DIR, directory, "--dev");
+        // Anti-entropy sends or reports any key that is not stored here.
+        var unused = invocation.with(other).configStore().applyAll(updates, DevCluster.FIRST);
+      }
+    } catch (StoreException | RejectedException e) {
+      invocation.warn(
+          "cannot copy the keys of dev1, so the other nodes receive them by gossip: "
+              + e.getMessage());
     }
   }
 

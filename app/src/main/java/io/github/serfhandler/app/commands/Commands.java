@@ -113,14 +113,19 @@ public final class Commands implements CommandTable {
           "ui");
 
   private final List<HandlerProvider> providers;
+  private final boolean mentionsDevClusters;
 
+  /** Creates commands whose output does not depend on development clusters on this machine. */
   public Commands() {
-    this(List.of());
+    this.providers = List.of();
+    this.mentionsDevClusters = false;
   }
 
   /** Creates the commands of a program that has handlers of its own. */
   public Commands(List<HandlerProvider> providers) {
     this.providers = List.copyOf(providers);
+    // Tests set this property, because other tests run development clusters at the same time.
+    this.mentionsDevClusters = !Boolean.getBoolean("serf-handler.ignore-dev-clusters");
   }
 
   @Override
@@ -144,6 +149,7 @@ public final class Commands implements CommandTable {
   @Override
   public Optional<Command> find(String name) {
     return all(name)
+        .map(command -> mentionsDevClusters ? command.precededBy(new DevClusterHint()) : command)
         .map(
             command ->
                 TOLERATE_INVALID_SETTINGS.contains(name)

@@ -22,7 +22,7 @@ final class DashboardCommand {
   private static int run(Invocation invocation) {
     if (invocation.settings().get(SettingsTable.API_LISTEN).isEmpty()) {
       throw new FailedException(
-          "the dashboard is part of the HTTP API, which is disabled; set api.listen: 127.0.0.1:8500 in the settings of serf-handler agent, and restart it; for agent --dev, first run the export command that it prints");
+          "the dashboard is part of the HTTP API, which is disabled; set api.listen: 127.0.0.1:8500 in the settings of serf-handler agent, and restart it");
     }
     Settings settings = invocation.settings();
     OptionalInt stranger =

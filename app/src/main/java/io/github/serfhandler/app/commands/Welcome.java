@@ -64,6 +64,10 @@ final class Welcome {
                 .formatted(
                     node.name(), node.address(), api.map("  API "::concat).orElse(""), node.log()));
       }
+      if (!once && cluster.nodes().size() > 1) {
+        lines.add(
+            "serf-handler logs here for dev1, and otherwise to " + cluster.handlerLog("NODE"));
+      }
       if (!once) {
         lines.add("Dashboard: " + DashboardCommand.url(settings));
         lines.add("\nTo try it, open a second terminal in this directory and run:");
@@ -84,7 +88,7 @@ final class Welcome {
   private static List<String> commands(Settings settings, DevCluster cluster) {
     // Set by the launcher.
     String program = ShellWord.of(System.getProperty("serf-handler.command", "serf-handler"));
-    List<String> commands = new ArrayList<>(environment(settings));
+    List<String> commands = new ArrayList<>(environment(settings, /* forAnyDirectory= */ false));
     commands.add("serf members");
     if (settings.value(SettingsTable.FILES_DEFAULTS)) {
       commands.add(
@@ -121,17 +125,18 @@ final class Welcome {
   }
 
   /**
-   * In the container image, saves the shell commands that point other commands to the development
-   * node. The image's entrypoint names the file, and the launcher reads it.
+   * Saves the shell commands that point other commands to the development node. In the container
+   * image, the entrypoint names a second file for them, which the launcher reads.
    */
-  static void saveEnvironment(Settings settings) throws IOException {
+  static void saveEnvironment(Settings settings, DevCluster cluster) throws IOException {
+    cluster.announce(environment(settings, /* forAnyDirectory= */ true));
     String file = System.getenv("_SERF_HANDLER_DEV_ENVIRONMENT");
     if (file != null) {
-      Files.write(Path.of(file), environment(settings));
+      Files.write(Path.of(file), environment(settings, /* forAnyDirectory= */ false));
     }
   }
 
-  private static List<String> environment(Settings settings) {
+  private static List<String> environment(Settings settings, boolean forAnyDirectory) {
     Map<String, String> values = new LinkedHashMap<>();
     values.put(SettingsTable.RPC_ADDR.variable(), settings.text(SettingsTable.RPC_ADDR));
     if (settings.get(SettingsTable.CONFIG).isPresent()) {
@@ -145,6 +150,10 @@ final class Welcome {
           SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
     }
     values.put(SettingsTable.API_LISTEN.variable(), settings.text(SettingsTable.API_LISTEN));
+    if (forAnyDirectory) {
+      values.put(
+          SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
+    }
     // Unset the installed service's variables, which would select its key and its directory.
     StringBuilder unset = new StringBuilder();
     for (Setting<?> setting : SettingsTable.ALL) {

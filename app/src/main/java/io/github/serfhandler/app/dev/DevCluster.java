@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.dev;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
@@ -56,6 +57,7 @@ public final class DevCluster implements AutoCloseable {
   private final List<Process> handlers = new ArrayList<>();
   private final Map<String, String> apis = new HashMap<>();
   private @Nullable InetSocketAddress firstGossip;
+  private Closeable announcement = () -> {};
 
   private DevCluster(
       Path serf,
@@ -76,7 +78,7 @@ public final class DevCluster implements AutoCloseable {
 
   private static Path createDirectory() throws IOException {
     try {
-      return Files.createTempDirectory("serf-handler-dev-");
+      return Files.createTempDirectory(RunningClusters.PREFIX);
     } catch (IOException e) {
       throw new IOException(
           "cannot create a temporary directory: %s; in a read-only container, add: --tmpfs /tmp"
@@ -145,9 +147,13 @@ public final class DevCluster implements AutoCloseable {
         command.addAll(List.of("--api-listen=" + api, "--api-kv=on"));
         apis.put(node.name(), api);
       }
-      Path log = directory.resolve(node.name() + "-handler.log");
-      handlers.add(ChildAgent.start(command, directory, log, environment));
+      handlers.add(ChildAgent.start(command, directory, handlerLog(node.name()), environment));
     }
+  }
+
+  /** Makes {@link RunningClusters} find this cluster, which the given shell commands select. */
+  public void announce(List<String> commands) throws IOException {
+    announcement = RunningClusters.announce(directory, commands);
   }
 
   /** Returns the Serf agents in start order. */
@@ -160,9 +166,19 @@ public final class DevCluster implements AutoCloseable {
     return Optional.ofNullable(apis.get(node.name()));
   }
 
+  /** Returns the products that all nodes belong to. */
+  public List<String> commonProducts() {
+    return hasExamples() ? List.of("shop") : products;
+  }
+
   /** Returns whether the nodes announce example services. */
   public boolean hasExamples() {
     return products.isEmpty();
+  }
+
+  /** Returns the log file of a daemon that {@link #startHandlers} has started. */
+  public Path handlerLog(String node) {
+    return directory.resolve(node + "-handler.log");
   }
 
   /** Returns the temporary directory. */
@@ -184,8 +200,11 @@ public final class DevCluster implements AutoCloseable {
     }
     agents.clear();
     // Remove the files left by programs that exited on their own.
-    try (Stream<Path> files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+    try {
+      announcement.close();
+      try (Stream<Path> files = Files.walk(directory)) {
+        files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+      }
     } catch (IOException | UncheckedIOException e) {
       return; // The programs have already removed the files.
     }

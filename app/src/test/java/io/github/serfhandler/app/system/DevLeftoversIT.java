@@ -5,12 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testkit.FakeAgent;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -52,5 +61,96 @@ class DevLeftoversIT {
       Waiting.until("no agent", () -> assertThat(agents).noneMatch(ProcessHandle::isAlive));
       Waiting.until("no files", () -> assertThat(folder).doesNotExist());
     }
+  }
+
+  /** Runs a command in a terminal whose variables name no running node, after a shell command. */
+  private PackagedProgram inTerminal(FakeAgent stopped, String before, String command) {
+    List<String> words = Programs.command(command.split(" "));
+    assertThat(words.remove("-Dserf-handler.ignore-dev-clusters=true")).isTrue();
+    words.add(1, "-Djava.io.tmpdir=" + temp);
+    PackagedProgram program =
+        programs.shell(
+            temp,
+            "export SERF_RPC_ADDR=%s\n%s\nexec '%s'"
+                .formatted(stopped.rpcAddr(), before, String.join("' '", words)));
+    int unused = program.status();
+    return program;
+  }
+
+  @Test
+  void commandsThatFindNoNodeMentionTheClusterOnlyWhileItRuns() throws IOException {
+    String hint = "a development cluster is running";
+    try (FakeAgent none = FakeAgent.start()) {
+      none.stop();
+      PackagedProgram cluster = start("agent", "--dev").awaitErr("DNS server listening at");
+      String export =
+          cluster
+              .err()
+              .lines()
+              .filter(line -> line.startsWith("  export "))
+              .findAny()
+              .orElseThrow();
+
+      for (String command : List.of("status --json", "services", "config list", "ui")) {
+        PackagedProgram lost = inTerminal(none, "", command);
+        assertThat(lost.err()).contains(hint, export);
+        assertThat(lost.out()).doesNotContain(hint);
+        String advice =
+            lost.err()
+                .lines()
+                .filter(line -> line.startsWith("  "))
+                .collect(Collectors.joining("\n"));
+        assertThat(inTerminal(none, advice, command).err())
+            .doesNotContain(hint, "cannot reach", "not running");
+      }
+      assertThat(inTerminal(none, export + " SERF_HANDLER_CONF_DIR=gone", "nodes").err())
+          .contains(hint);
+      assertThat(inTerminal(none, "", "nodes --rpc-addr=" + none.rpcAddr()).err())
+          .doesNotContain(hint);
+
+      // The link keeps the file, as if the processes that delete it had been killed too.
+      Matcher log = Pattern.compile(" log (\\S+)").matcher(cluster.err());
+      assertThat(log.find()).isTrue();
+      Path file = Path.of(log.group(1)).resolveSibling("environment");
+      Path leftover = Files.createDirectory(temp.resolve("serf-handler-dev-1"));
+      Files.createLink(leftover.resolve("environment"), file);
+      assertThat(cluster.signal("KILL").status()).isEqualTo(128 + 9);
+
+      assertThat(inTerminal(none, "", "nodes").err()).contains("cannot reach").doesNotContain(hint);
+      Waiting.until("no files", () -> assertThat(file.getParent()).doesNotExist());
+    }
+  }
+
+  /** Without the launcher, the second node has no daemon, so gossip cannot deliver the keys. */
+  @Test
+  void theOtherNodesStartWithTheKeysOfAnEarlierRunUnlessTheClusterIsEmpty()
+      throws InterruptedException {
+    ConfigStore first = store(temp.resolve("conf"));
+    Update value = Update.of(new Key("shop", "db"), 3, JsonObject.EMPTY);
+    Update deletion = Update.ofDeletion(new Key("shop", "old"), 2);
+    for (Update one :
+        List.of(value, deletion, Update.of(new Key("other", "db"), 1, JsonObject.EMPTY))) {
+      assertThat(first.apply(one, "event").changed()).isTrue();
+    }
+
+    ConfigStore second = secondStore("agent", "--dev", "--nodes=2");
+    assertThat(second.products()).containsExactly("shop");
+    assertThat(second.newest(value.key())).contains(value.version());
+    assertThat(second.newest(deletion.key())).contains(deletion.version());
+
+    assertThat(secondStore("agent", "--dev", "--nodes=2", "--empty", "--products=shop").products())
+        .isEmpty();
+  }
+
+  private ConfigStore secondStore(String... args) {
+    PackagedProgram program = programs.start(child -> child.directory(temp.toFile()), args);
+    Matcher second = SECOND_NODE.matcher(program.awaitErr("Stop with").err());
+    assertThat(second.find()).as(program.err()).isTrue();
+    return store(Path.of(second.group(2)).resolveSibling("dev2"));
+  }
+
+  private static ConfigStore store(Path directory) {
+    return ConfigStoreSettings.open(
+        Settings.defaults().with(SettingsTable.CONF_DIR, directory, "test"), notice -> {});
   }
 }
