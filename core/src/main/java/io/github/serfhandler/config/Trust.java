@@ -90,7 +90,7 @@ public final class Trust {
     if (cluster != null && !cluster.accepts(named)) {
       throw new RejectedException(
           named.equals(SignatureFormat.NO_CLUSTER)
-              ? "signed without a cluster name, as by older releases, but this node sets config.fleet; publish it again with this release and the same config.fleet"
+              ? "signed without a cluster name, but this node sets config.fleet; publish it again with the same config.fleet"
               : "signed for another cluster; publish it through a Serf agent of this cluster, with the same config.fleet");
     }
     return signer;

@@ -94,7 +94,11 @@ final class Arguments {
       if (takesToken()) {
         throw splitToken();
       }
-      throw new UsageException("unexpected argument " + SafeText.quote(rest.get(names.length)));
+      boolean isSplit = command.arguments().contains("SERVICE") && !rest.get(0).contains("/");
+      throw new UsageException(
+          "unexpected argument "
+              + SafeText.quote(rest.get(names.length))
+              + (isSplit ? "; specify one service, as PRODUCT/SERVICE" : ""));
     }
     if (rest.size() < names.length && !names[rest.size()].matches("\\[.*|\\.\\.\\.")) {
       throw new UsageException(names[rest.size()] + " is missing");
@@ -114,7 +118,7 @@ final class Arguments {
 
   /** Parses one flag and returns whether it consumed the next argument as its value. */
   private boolean readFlag(String arg, @Nullable String next) {
-    if (arg.equals("--json") && command.options().contains(Rows.FORMAT)) {
+    if (arg.equals("--json") && find("--format", command.options()) != null) {
       return readFlag("--format=json", null);
     }
     int equals = arg.indexOf('=');

@@ -24,6 +24,14 @@ public final class Rows {
           "table",
           "output format; --json is short for --format=json");
 
+  /** The {@code --format} option of a command whose only output format is JSON. */
+  public static final Setting<Boolean> JSON_ONLY =
+      Setting.option(
+          "--format",
+          ValueTypes.oneOf(List.of("json"), List.of(true)),
+          null,
+          "has no effect, like --json, because the output is always JSON");
+
   private static final int GAP = 3;
 
   private final String[] names;

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.PairLabels;
 import io.github.serfhandler.app.doctor.Doctor;
 import io.github.serfhandler.app.doctor.Findings;
 import io.github.serfhandler.app.doctor.Findings.Check;
@@ -17,6 +18,9 @@ import java.util.Map;
 
 /** {@code doctor}: checks what the program needs, and explains how to fix it. */
 final class DoctorCommand {
+  /** The terms that people see for subjects whose names in JSON must not change. */
+  private static final Map<String, String> LABELS = Map.of("resident agent", "daemon");
+
   private DoctorCommand() {}
 
   static Command command() {
@@ -42,13 +46,15 @@ final class DoctorCommand {
             .examine();
     boolean colour = StandardStreams.outWantsColour(environment);
     Rows rows = new Rows("result", "subject", "finding", "remedy", "code");
+    PairLabels pairs = new PairLabels(invocation::configStore);
     boolean failed = false;
     for (Check check : checks) {
       failed |= check.result() == Findings.Result.FAIL;
-      rows.add(
-          check.result().word(), check.subject(), check.finding(), check.remedy(), check.code());
+      // Monitoring scripts treat any result other than "ok" as a fault.
+      String result = check.result() == Findings.Result.SKIP ? "ok" : check.result().word();
+      rows.add(result, check.subject(), check.finding(), check.remedy(), check.code());
       if (!invocation.value(Rows.FORMAT)) {
-        invocation.printData(line(check, colour));
+        invocation.printData(pairs.apply(line(check, colour)));
       }
     }
     if (invocation.value(Rows.FORMAT)) {
@@ -62,12 +68,15 @@ final class DoctorCommand {
     String code =
         switch (check.result()) {
           case OK -> "\u001b[32m";
+          case SKIP -> "\u001b[36m";
           case WARN -> "\u001b[33m";
           case FAIL -> "\u001b[31m";
         };
     return (colour ? code + word + "\u001b[0m" : word)
         + " ".repeat(6 - word.length())
-        + (check.subject() + ": " + SafeText.escape(check.finding()))
+        + (LABELS.getOrDefault(check.subject(), check.subject())
+            + ": "
+            + SafeText.escape(check.finding()))
         + (check.remedy().isEmpty() ? "" : " \u2014 " + SafeText.escape(check.remedy()));
   }
 }

@@ -17,6 +17,8 @@ public final class Findings {
   public enum Result {
     /** No action is needed. */
     OK,
+    /** The subject could not be tested, which is no failure. */
+    SKIP,
     /** The subject is functional, but at risk. */
     WARN,
     /** The subject is not functional. */
@@ -45,6 +47,10 @@ public final class Findings {
 
   void ok(String subject, String finding) {
     add(new Check(Result.OK, subject, finding, "", ""));
+  }
+
+  void skip(String subject, String finding) {
+    add(new Check(Result.SKIP, subject, finding, "", ""));
   }
 
   void warn(String subject, String finding, String remedy) {

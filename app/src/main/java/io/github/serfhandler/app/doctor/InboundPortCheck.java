@@ -99,7 +99,7 @@ final class InboundPortCheck {
   }
 
   private static void notTested(String reason, Findings found) {
-    found.ok(SUBJECT, "not tested from other machines: " + reason);
+    found.skip(SUBJECT, "not tested from other machines: " + reason);
   }
 
   /** Returns the peer ports of other nodes: alive ones, then those that failed last. */
@@ -217,7 +217,7 @@ final class InboundPortCheck {
                     "allow this traffic in the firewalls between all nodes",
                     "")));
     if (peerPort == 0) {
-      found.ok(SUBJECT, "the peer port was not tested, because no daemon is listening on it");
+      found.skip(SUBJECT, "the peer port was not tested, because no daemon is listening on it");
     }
   }
 }

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -78,14 +79,15 @@ final class MachineChecks {
   static void clock(Instant now, Path confDir, Findings found) {
     String remedy =
         "set the clock and keep it synchronised (for example: apt-get install systemd-timesyncd)";
+    String shown = "shows " + now.truncatedTo(ChronoUnit.SECONDS);
     File file = confDir.resolve("services.json").toFile();
     if (now.isBefore(OLDEST)) {
-      found.fail("clock", "shows " + now + ", which is in the past", remedy);
+      found.fail("clock", shown + ", which is in the past", remedy);
     } else if (file.lastModified() > now.toEpochMilli() + 1000) {
       found.warn(
           "clock", file + " has a modification time in the future: the clock was set back", remedy);
     } else {
-      found.ok("clock", "shows " + now + "; the clocks of other nodes are not checked");
+      found.ok("clock", shown + "; the clocks of other nodes are not checked");
     }
   }
 

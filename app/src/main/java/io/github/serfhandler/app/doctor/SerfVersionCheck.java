@@ -32,12 +32,12 @@ final class SerfVersionCheck {
     Optional<Path> included = IncludedSerf.find(machine);
     try {
       if (included.isEmpty()) {
-        found.ok(SUBJECT, "not checked; this build of serf-handler does not include Serf");
+        found.skip(SUBJECT, "not checked; this build of serf-handler does not include Serf");
       } else {
         compare(machine, included.get(), programs, found);
       }
     } catch (IOException e) {
-      found.ok(SUBJECT, "not checked; it needs root and a running Serf agent");
+      found.skip(SUBJECT, "not checked; it needs root and a running Serf agent");
     }
   }
 
@@ -49,7 +49,7 @@ final class SerfVersionCheck {
     List<String> unit = programs.apply(SerfStartCheck.SHOW);
     Matcher started = SerfStartCheck.PROGRAM.matcher(String.join("\n", unit));
     if (written.isEmpty() || (started.find() && !written.get().equals(started.group(1)))) {
-      found.ok(SUBJECT, "not checked; init or join has not chosen the Serf program here");
+      found.skip(SUBJECT, "not checked; init or join has not chosen the Serf program here");
       return;
     }
     String process =

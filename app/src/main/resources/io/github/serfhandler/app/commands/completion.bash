@@ -155,7 +155,7 @@ _serf_handler() {
 |status|;--wait;
 |status|drain|undrain|;--timeout=;
 |status|services|nodes|checks|why|history|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|from-consul|doctor|;--format=;table json
-|status|services|nodes|checks|why|history|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|from-consul|doctor|;--json;
+|status|services|nodes|checks|why|history|tags list|config publish|config set|config edit|config get|config list|config status|config history|config rollback|config delete|config export|from-consul|doctor|;--json;
 ||help|;services;
 |services|;;NAMES
 ||help|;nodes;
@@ -199,6 +199,7 @@ _serf_handler() {
 |config|help config|;edit;
 |config|help config|;get;
 |config get|;--version=;
+|config get|config export|;--format=;
 |config|help config|;list;
 |config|help config|;status;
 |config status|;--timeout=;

@@ -274,7 +274,7 @@ _serf-handler() {
     flags+=('*--timeout=[maximum time for --wait (default\: until 1m passes without progress)]:DURATION:()')
   [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'history'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'from-consul'|'doctor') ]] &&
     flags+=('*--format=[output format; --json is short for --format=json (default table)]:table|json:(table json)')
-  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'history'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'from-consul'|'doctor') ]] &&
+  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'history'|'tags list'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'config export'|'from-consul'|'doctor') ]] &&
     flags+=('*--json[short for --format=json]')
   [[ $command == (''|'help') ]] &&
     choices+=('services:lists the service instances in the cluster and their states')
@@ -362,6 +362,8 @@ _serf-handler() {
     choices+=('get:prints the content of a key')
   [[ $command == ('config get') ]] &&
     flags+=('*--version=[version to print (default\: the newest)]:N:()')
+  [[ $command == ('config get'|'config export') ]] &&
+    flags+=('*--format=[has no effect, like --json, because the output is always JSON]:json:()')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('list:lists the configuration keys on this node')
   [[ $command == ('config'|'help config') ]] &&

@@ -51,6 +51,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code checks}, {@code drain} and {@code undrain} with and without {@code agent}. */
 class LocalServiceCommandsTest {
+  private static final String OUTAGE =
+      "serf-handler: warning: no healthy instance of shop/web remains, so requests may fail until you undrain it or start another\n";
   private static final String NO_AGENT = "serf-handler is not running with the directory ";
 
   @TempDir private Path conf;
@@ -153,7 +155,7 @@ class LocalServiceCommandsTest {
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
       assertThat(lock).isNotNull();
       assertThat(checks().err()).contains("this node checks no services");
-      assertThat(run("drain").err()).isEqualTo("shop/web:80 drained\n");
+      assertThat(run("drain").err()).isEqualTo("shop/web:80 drained\n" + OUTAGE);
       assertThat(run("undrain").err()).isEqualTo("shop/web:80 undrained\n");
     }
   }
@@ -231,7 +233,7 @@ class LocalServiceCommandsTest {
       assertThat(withSocket("undrain", "My App").err()).isEqualTo(endpoint + " undrained\n");
       assertThat(services.services().get(0).drained()).isFalse();
       // The daemon has not seen this service yet.
-      assertThat(withSocket("drain", "shop/web").err()).isEqualTo("shop/web:80 drained\n");
+      assertThat(withSocket("drain", "shop/web").err()).isEqualTo("shop/web:80 drained\n" + OUTAGE);
       withSocket("drain", "shop/db").assertFailed(1, "this node has no service \"shop/db\"");
 
       server.start();
@@ -298,7 +300,8 @@ class LocalServiceCommandsTest {
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
         HttpServer server = socket(services)) {
       assertThat(lock).isNotNull();
-      assertThat(withSocket("drain", "--timeout=1s").err()).isEqualTo("shop/web:80 drained\n");
+      assertThat(withSocket("drain", "--timeout=1s").err())
+          .isEqualTo("shop/web:80 drained\n" + OUTAGE);
       assertThat(server.requests()).as("whose directory it is, and the order").isEqualTo(2);
       assertThat(services.drainer().isNodeDrained()).isFalse();
     }
@@ -750,5 +753,36 @@ class LocalServiceCommandsTest {
     assertThat(saved).content().contains("x".repeat(100)).doesNotContain("x".repeat(121));
     assertThat(withSocket("drain", "--reason=").status()).isZero();
     assertThat(saved).content().doesNotContain("xxx");
+  }
+
+  @Test
+  void drainWarnsOnlyAboutServicesWithoutAnotherHealthyInstance() {
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80,shop/db:1,shop/mq:2,shop/mq:3"),
+        FakeMember.named("b").withTag("svc", "shop/web:80,shop/db:1").withTag("down", "shop/db:1"),
+        FakeMember.named("c").withTag("svc", "shop/mq:2").withStatus("failed"));
+    String rpc = "--rpc-addr=" + agent.rpcAddr();
+
+    assertThat(run("drain").err()).contains("drained").doesNotContain("no healthy");
+    assertThat(Run.of("drain", "shop/mq:2", "--conf-dir=" + conf, rpc).err())
+        .contains("drained")
+        .doesNotContain("no healthy");
+    Run all = Run.of("drain", "--conf-dir=" + conf, rpc);
+    assertThat(all.err()).contains("warning: no healthy instance of shop/db, shop/mq remains");
+    assertThat(all.status()).isZero();
+    assertThat(Run.of("undrain", "--conf-dir=" + conf, rpc).err()).doesNotContain("no healthy");
+  }
+
+  @Test
+  void doctorUsesTheTermsOfTheManualAndKeepsItsJsonValues() {
+    String rpc = "--rpc-addr=" + agent.rpcAddr();
+
+    assertThat(Run.of("doctor", "--conf-dir=" + conf, rpc).out())
+        .contains(" daemon: ", "\nskip  ports: not tested")
+        .doesNotContain("resident")
+        .containsPattern("clock: shows \\S+:\\d\\dZ");
+    assertThat(Run.of("doctor", "--json", "--conf-dir=" + conf, rpc).out())
+        .contains("\"resident agent\"")
+        .doesNotContain("\"skip\"");
   }
 }

@@ -33,6 +33,11 @@ class ServicesIT {
     assertThat(none.out()).isEqualTo("[]\n");
     assertThat(none.err()).isEqualTo("no node announces \"nothing\"\n");
     assertThat(none.status()).isZero();
+    Run typo = Run.of("services", "product1/wbe", rpc);
+    assertThat(typo.err()).contains("did you mean product1/web?");
+    assertThat(typo.status()).isEqualTo(1);
+    assertThat(Run.of("services", "product1/web", rpc).status()).isZero();
+    assertThat(Run.of("services", "product2/x", rpc, "--observe=product2").status()).isZero();
     assertThat(Run.of("services", "web", rpc, "--json").out())
         .contains("product1")
         .isEqualTo(Run.of("services", "product1/web", rpc, "--format=json").out());

@@ -46,7 +46,7 @@ class InboundPortCheckTest {
 
   private static final InetSocketAddress SERF = new InetSocketAddress(OWN, 17946);
   private static final int CLOSED = 1;
-  private static final String NOT_TESTED = "ok ports: not tested from other machines: ";
+  private static final String NOT_TESTED = "skip ports: not tested from other machines: ";
 
   @TempDir Path folder;
   private final Keyring keyring = Keyring.generate();
@@ -136,7 +136,7 @@ class InboundPortCheckTest {
             PortCheck.standIn(SERF, () -> check(self(CLOSED), witness("lb1", MemberStatus.ALIVE))))
         .containsExactly(
             "ok ports: lb1 can reach this machine at 127.0.79.46 on 17946/tcp, 17946/udp",
-            "ok ports: the peer port was not tested, because no daemon is listening on it");
+            "skip ports: the peer port was not tested, because no daemon is listening on it");
   }
 
   @Test

@@ -38,20 +38,20 @@ class SerfVersionCheckTest {
   @Test
   void acceptsTheProgramOfADropIn() throws IOException {
     started = "/opt/serf";
-    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; init or");
+    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("SKIP not checked; init or");
   }
 
   @Test
   void acceptsAnAgentThatInitDidNotSetUp() throws IOException {
     Files.delete(machine().path(NodeFiles.SERF_UNIT_FILE));
-    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; init or");
+    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("SKIP not checked; init or");
   }
 
   @Test
   void saysWhyItCannotCompare() throws IOException {
-    assertThat(check(machine())).startsWith("OK not checked").contains("does not include Serf");
+    assertThat(check(machine())).startsWith("SKIP not checked").contains("does not include Serf");
     Files.delete(root.resolve("proc/42/exe"));
-    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("OK not checked; it needs root");
+    assertThat(check(IncludedSerfs.addTo(machine()))).startsWith("SKIP not checked; it needs root");
   }
 
   private Machine machine() {

@@ -374,8 +374,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       known.phase = phase;
       known.end = isRollback ? name + "has ended with a rollback" : "";
       String from = note.by().isEmpty() ? " from " + query.from() : "";
-      String order = isRollback ? "; a node on which it fails rolls back earlier, on its own" : "";
-      history.accept(query.key(), phase + from + note.describe() + order);
+      history.accept(query.key(), phase + from + note.describe());
     }
   }
 

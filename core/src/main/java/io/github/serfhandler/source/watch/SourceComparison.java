@@ -399,7 +399,7 @@ final class SourceComparison {
       if (reading.sha256().equals(known)) {
         hints.accept(
             entry.key()
-                + " keeps the types that an earlier release gave it until it changes; values "
+                + " keeps the types with which it was published until it changes; values "
                 + "such as 0755, 1e6 or True may then change type. Put strings in quotes, and "
                 + "write numbers, true and false as JSON does");
         return reading;

@@ -790,7 +790,12 @@ class NodeRolloutsTest {
     assertThat(history).hasSize(1);
     assertThat(send(2, NOBODY).state()).isNotEqualTo(State.LENT);
     node.step();
-    assertThat(history).hasSize(2).last().asString().contains("is being rolled back", "earlier");
+    assertThat(history)
+        .hasSize(2)
+        .last()
+        .asString()
+        .contains("is being rolled back")
+        .doesNotContain(";");
     clock.advance(Duration.ofSeconds(4));
     node.step();
     node.step();

@@ -102,7 +102,7 @@ class SourceWatcherTest {
         assertThat(node.content("shop/old")).isEqualTo(published);
         assertThat(node.content("shop/new")).isEqualTo("{\"a\":\"0755\"}");
         assertThat(node.warnings())
-            .anyMatch(line -> line.contains("shop/old keeps the types that an earlier"));
+            .anyMatch(line -> line.contains("shop/old keeps the types with which"));
       }
     }
     unnumbered.put("shop/old", ValueFormat.YAML, "a: 0755\nb: True\nc: ~\nd: 6\n");

@@ -113,6 +113,12 @@ public final class CatalogCommands {
           new Snapshot(self, catalog, view, Map.of())
               .select(Factories.reachability(settings), Factories.zones(settings));
       List<Row> rows = rows(snapshot);
+      boolean isUnknown =
+          invocation
+              .argument(0)
+              .filter(name -> !catalog.products().contains(name))
+              .flatMap(name -> select(new ArrayList<>(rows), name, catalog))
+              .isPresent();
       if (isView) {
         rows.removeIf(
             row -> !subscription.sees(row.product(), row.service()) || !row.verdict().isPassing());
@@ -135,8 +141,9 @@ public final class CatalogCommands {
         unreached.removeIf(problem -> !shown.contains(problem.about()));
         lines(unreached).forEach(invocation::note);
       }
+      // Scripts count the instances in the JSON list, so an empty list is a valid result.
+      return isUnknown && rows.isEmpty() && !isJson ? ExitStatus.FAILED : ExitStatus.DONE;
     }
-    return ExitStatus.DONE;
   }
 
   /**

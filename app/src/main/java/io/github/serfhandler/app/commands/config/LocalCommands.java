@@ -58,7 +58,7 @@ final class LocalCommands {
   static Command get() {
     return command("config get", "prints the content of a key", LocalCommands::get)
         .arguments("PRODUCT KEY")
-        .options(VERSION);
+        .options(VERSION, Rows.JSON_ONLY);
   }
 
   private static int get(Invocation invocation) throws InterruptedException {

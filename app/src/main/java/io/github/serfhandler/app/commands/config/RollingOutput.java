@@ -260,7 +260,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   }
 
   private static String failureLocation(FailedBatch batch) {
-    return "the update failed on %s; on that node, see: journalctl -u serf-handler"
+    return "the update failed on %s; see that node's log, or run: serf-handler history"
         .formatted(batch.node());
   }
 

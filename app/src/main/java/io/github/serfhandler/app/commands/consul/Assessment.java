@@ -63,6 +63,7 @@ record Assessment(
   private void services(CopyPlan plan) {
     Set<String> ids = new TreeSet<>(plan.definitions.keySet());
     ids.addAll(plan.registrations.keySet());
+    ids.removeAll(plan.conditional);
     if (ids.remove("")) {
       List<String> checks =
           ConsulAgent.checksOf("", consul.checks()).stream()

@@ -59,6 +59,9 @@ final class CopyPlan {
   /** The bodies of registration requests, by service ID. */
   final Map<String, JsonObject> registrations = new TreeMap<>();
 
+  /** The IDs of the registrations that the daemon may reject until the operator takes a step. */
+  final Set<String> conditional = new TreeSet<>();
+
   private final ConsulAgent consul;
   private final ConsulDirectories files;
   private final Findings findings;
@@ -161,6 +164,7 @@ final class CopyPlan {
     registrations.put(id, body);
     InetAddress address = Addresses.parse(text(body, "Address"));
     if (address != null && !SettingsEditor.canBind(address, 0)) {
+      conditional.add(id);
       findings.step(
           "services",
           "%s has the address %s, which is not this machine's"

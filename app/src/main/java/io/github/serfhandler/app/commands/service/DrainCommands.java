@@ -9,9 +9,14 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.DrainRequest;
@@ -19,13 +24,17 @@ import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
@@ -163,6 +172,9 @@ public final class DrainCommands {
       String drained = " is already drained" + (given.isEmpty() ? "" : "; the reason is saved");
       invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : drained));
     }
+    if (!inUse && !outcome.changed().isEmpty() && !UnitCommand.isInUnit(System.getenv())) {
+      warnOfOutage(outcome.awaited());
+    }
     agent.timeoutWarning().ifPresent(invocation::warn);
     if (!hasDaemon) {
       invocation.report(withoutDaemon(agent, UnitCommand.isBooting()));
@@ -224,6 +236,40 @@ public final class DrainCommands {
         throw new FailedException(notAService(typed));
       }
       throw new FailedException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Warns about the drained services that have no other healthy instance in the cluster. */
+  private void warnOfOutage(List<String> drained) {
+    Set<String> affected = new TreeSet<>();
+    Set<String> healthy = new HashSet<>();
+    try {
+      String self = client.stats().agentName();
+      Catalog catalog =
+          Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
+      for (Node node : catalog.nodes()) {
+        for (ServiceRegistration one : node.services()) {
+          String service = one.product() + "/" + one.service();
+          if (node.name().equals(self)
+              && drained.stream()
+                  .anyMatch(
+                      name ->
+                          name.equals(LocalServices.ALL)
+                              || ServiceTags.matches(one.toString(), name))) {
+            affected.add(service);
+          } else if (node.status() == MemberStatus.ALIVE && !one.down()) {
+            healthy.add(service);
+          }
+        }
+      }
+    } catch (SerfException e) {
+      invocation.warn("cannot tell whether other instances remain: " + e.getMessage());
+    }
+    affected.removeAll(healthy);
+    if (!affected.isEmpty()) {
+      invocation.warn(
+          "no healthy instance of %s remains, so requests may fail until you undrain it or start another"
+              .formatted(Names.of(affected)));
     }
   }
 

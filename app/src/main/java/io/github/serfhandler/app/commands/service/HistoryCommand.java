@@ -11,6 +11,7 @@ import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.PairLabels;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
@@ -55,6 +56,7 @@ public final class HistoryCommand {
 
   private final Invocation invocation;
   private final HistoryFiles files;
+  private final PairLabels pairs;
   private final ZoneId zone = ZoneId.systemDefault();
   private long printed;
 
@@ -64,6 +66,7 @@ public final class HistoryCommand {
 
   HistoryCommand(Invocation invocation) {
     this.invocation = invocation;
+    this.pairs = new PairLabels(invocation::configStore);
     this.files = new HistoryFiles(invocation.settings().value(SettingsTable.CONF_DIR));
   }
 
@@ -130,7 +133,7 @@ public final class HistoryCommand {
     if (seen == 0) {
       invocation.warn("there is no history in " + files + "; serf-handler agent records it");
     } else if (!topic.hasMatched()) {
-      String names = String.join(" on ", invocation.arguments());
+      String names = String.join(" on the node ", invocation.arguments());
       invocation.note(
           "no change%s is recorded%s%s"
               .formatted(
@@ -178,7 +181,7 @@ public final class HistoryCommand {
     StringBuilder out = new StringBuilder(changes.size() * (isJson ? 320 : 160));
     for (Change one : changes) {
       if (!isJson) {
-        out.append(time(one.time())).append("  ").append(inZone(one.text(), zone));
+        out.append(time(one.time())).append("  ").append(pairs.apply(inZone(one.text(), zone)));
         out.append(one.since() == one.time() ? "" : " (since " + time(one.since()) + ")")
             .append('\n');
       } else if (invocation.value(FOLLOW)) {

@@ -17,6 +17,7 @@ import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.NameRules;
@@ -74,6 +75,8 @@ public final class WhyCommand {
   private final SerfReader client;
   private final AgentClient agent;
   private final Snapshot snapshot;
+  private final String subject;
+  private final Optional<String> nodeName;
   private final FileStore store = Factories.store(notice -> {});
   private final List<FileSpec> files;
   private final List<String> warnings = new ArrayList<>();
@@ -89,6 +92,20 @@ public final class WhyCommand {
         Factories.discovery(settings, files, store, invocation.configStore(), null, warnings::add)
             .preview(client.agentName(), client.members());
     files.removeIf(file -> file.renderer() instanceof ConfigRenderer);
+    List<String> arguments = invocation.arguments();
+    boolean isSplit = isProductAndService(arguments, snapshot);
+    this.subject = isSplit ? String.join("/", arguments) : arguments.get(0);
+    this.nodeName = isSplit ? Optional.empty() : invocation.argument(1);
+  }
+
+  /** Returns whether the arguments are {@code PRODUCT SERVICE}, as in the config commands. */
+  private static boolean isProductAndService(List<String> arguments, Snapshot snapshot) {
+    Catalog catalog = snapshot.catalog();
+    String first = arguments.get(0);
+    return arguments.size() == 2
+        && catalog.products().contains(first)
+        && snapshot.node(arguments.get(1)).isEmpty()
+        && catalog.products().stream().noneMatch(one -> catalog.services(one).contains(first));
   }
 
   public static Command command() {
@@ -105,7 +122,7 @@ public final class WhyCommand {
   private static int run(Invocation invocation) throws InterruptedException {
     try (SerfReader client = RelayClient.reader(invocation.settings())) {
       WhyCommand command = new WhyCommand(invocation, client);
-      String typed = invocation.arguments().get(0);
+      String typed = command.subject;
       Set<String> named = command.servicesOf(typed);
       String service = named.isEmpty() ? command.service(typed) : typed;
       List<WhyInstance> instances = new ArrayList<>();
@@ -122,14 +139,13 @@ public final class WhyCommand {
       command.warnings.stream().distinct().forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
       if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
-        command.printProblems(service, invocation.argument(1));
+        command.printProblems(service, command.nodeName);
       }
       int status = command.print(service, instances);
       if (!invocation.value(Rows.FORMAT)) {
         new HistoryCommand(invocation)
             .printLast(
-                named.isEmpty() ? service : Listing.nameOf(service),
-                invocation.argument(1).orElse(""));
+                named.isEmpty() ? service : Listing.nameOf(service), command.nodeName.orElse(""));
       }
       return status;
     }
@@ -180,7 +196,7 @@ public final class WhyCommand {
     Set<String> found = new TreeSet<>();
     Predicate<Node> counts = RotationCount.counted(snapshot.catalog());
     for (Node node : snapshot.nodes()) {
-      boolean isAsked = invocation.argument(1).map(node.name()::equals).orElse(counts.test(node));
+      boolean isAsked = nodeName.map(node.name()::equals).orElse(counts.test(node));
       for (ServiceRegistration one : node.services()) {
         String full = name.contains("/") ? name : one.product() + "/" + name;
         if (ServiceTags.matches(one.toString(), full)) {
@@ -200,7 +216,7 @@ public final class WhyCommand {
   }
 
   private List<WhyInstance> explain(String service, String id) throws InterruptedException {
-    Optional<String> node = invocation.argument(1);
+    Optional<String> node = nodeName;
     ServiceRegistration wanted;
     try {
       wanted = ServiceTags.parse(service);
@@ -271,7 +287,7 @@ public final class WhyCommand {
   /** Returns the problems of the node in question, or of all nodes. */
   private List<Problem> problems() throws InterruptedException {
     return allProblems().stream()
-        .filter(one -> invocation.argument(1).map(one.nodes()::contains).orElse(true))
+        .filter(one -> nodeName.map(one.nodes()::contains).orElse(true))
         .toList();
   }
 

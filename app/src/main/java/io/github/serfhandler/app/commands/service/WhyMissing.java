@@ -171,13 +171,20 @@ record WhyMissing(
     return node.services().stream().map(Object::toString).collect(Collectors.toSet());
   }
 
-  /** Returns a hint: the same service on another port, an invalid tag, or a similar name. */
-  private static String hint(String service, Set<String> names, List<TagProblem> problems) {
+  /**
+   * Returns a hint: the same service on another port, an invalid tag, a product, or a similar name.
+   */
+  private String hint(String service, Set<String> names, List<TagProblem> problems) {
     String name = ServiceTags.withoutPort(service);
     List<String> others =
         names.stream().filter(one -> ServiceTags.withoutPort(one).equals(name)).toList();
     if (!others.isEmpty()) {
       return " on this port, only " + String.join(", ", others);
+    }
+    String word = name.substring(name.indexOf('/') + 1);
+    if (snapshot.catalog().products().contains(word)
+        && problems.stream().noneMatch(one -> one.value().contains(name))) {
+      return "; %1$s is a product, so specify one of its services as %1$s/SERVICE".formatted(word);
     } else if (!problems.isEmpty()) {
       return "; invalid tag: " + problems.get(0).message();
     }

@@ -204,7 +204,7 @@ final class LockoutCheck {
                 state.storage() == Storage.UNKNOWN
                     ? "serf-handler has no keyring_file setting there"
                     : "")
-        .orElse("an earlier release of serf-handler runs there");
+        .orElse("serf-handler must be upgraded there");
   }
 
   private static String list(Set<String> names) {

@@ -189,7 +189,7 @@ public final class RemoveCommand {
     boolean hasUnnamed = reports.stream().anyMatch(MembershipReport::hasMore);
     if (hasUnnamed) {
       invocation.warn(
-          "cannot tell whether a node named %s exists, because earlier releases do not name all the nodes that they remember; check the spelling"
+          "cannot tell whether a node named %s exists, because some nodes do not name all the nodes that they remember; check the spelling"
               .formatted(SafeText.quote(name)));
     }
     return hasUnnamed;

@@ -459,4 +459,11 @@ class LocalCommandsTest {
     Run.of("confg", "get", "shop", "db").assertFailed(2, "did you mean config?");
     run("gte", "shop", "db").assertFailed(2, "did you mean config get?");
   }
+
+  @Test
+  void commandsThatAlwaysPrintJsonAcceptTheJsonOption() {
+    assertThat(run("get", "shop/db", "--json").assertDone()).isEqualTo(run("get", "shop/db"));
+    assertThat(run("export", "--format=json")).isEqualTo(run("export"));
+    run("get", "shop/db", "--format=table").assertFailed(2, "json");
+  }
 }

@@ -144,7 +144,7 @@ class RollingPublicationIT {
         .containsPattern(
             "batch 1 of \\d staged on .*: waiting for node2 to pass the health gate: restarting")
         .endsWith(
-            "\nserf-handler: shop/db version 13 was not published: the update failed on node2; on that node, see: journalctl -u serf-handler\n");
+            "\nserf-handler: shop/db version 13 was not published: the update failed on node2; see that node's log, or run: serf-handler history\n");
   }
 
   @Test

@@ -256,4 +256,15 @@ class FromConsulCommandTest {
     assertThatThrownBy(() -> new SettingsEditor(file, findings).edit(agent, root))
         .hasMessageContaining("nothing was changed");
   }
+
+  @Test
+  void aRegistrationWithAnotherMachinesAddressIsOnlyAStep() {
+    consul.replace(
+        "/v1/agent/services", "18081,\"Address\":\"127.0.0.1", "18081,\"Address\":\"203.0.113.7");
+
+    assertThat(report(0))
+        .contains(
+            "step services: the service api-1 has the address 203.0.113.7",
+            "with their checks: broken, old, web, worker;");
+  }
 }

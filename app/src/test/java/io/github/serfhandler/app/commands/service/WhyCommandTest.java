@@ -341,4 +341,17 @@ class WhyCommandTest {
       }
     }
   }
+
+  @Test
+  void acceptsAProductAndAServiceAsTwoWords() {
+    assertThat(run("why shop web")).isEqualTo(run("why shop/web"));
+    assertThat(out("why shop wbe", 1)).contains("did you mean shop/web?");
+    assertThat(out("why shop", 1)).contains("shop is a product");
+    assertThat(out("why shop web1", 1)).contains("shop is a product");
+    run("why shop web web1").assertFailed(2, "specify one service, as PRODUCT/SERVICE");
+
+    members("shop/shop:80");
+    assertThat(run("why shop web2").out()).contains("web2 announces shop/shop");
+    assertThat(out("why shop web3", 1)).contains("no such node");
+  }
 }

@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.commands.config.ConfigCommands;
 import io.github.serfhandler.app.commands.config.LocalCopy;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -41,7 +42,8 @@ public final class ExportCommand {
             "prints all keys, for a backup or migration",
             invocation -> new ExportCommand(invocation).run())
         .settings("conf_dir config.history config.mode")
-        .arguments("[PRODUCT]");
+        .arguments("[PRODUCT]")
+        .options(Rows.JSON_ONLY);
   }
 
   private int run() throws InterruptedException {
