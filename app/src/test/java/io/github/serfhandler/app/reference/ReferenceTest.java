@@ -95,4 +95,18 @@ class ReferenceTest {
     }
     return current;
   }
+
+  @Test
+  void convertsEachPartOfAHelpText() {
+    assertThat(CommandsPage.text())
+        .contains(
+            "| [`config set`](#config-set) | sets fields",
+            "## config set\n```text\nserf-handler config set [OPTIONS] PRODUCT KEY",
+            "publishes the result as `config publish` does.",
+            "```sh\n# Change two fields",
+            "- `NAME+=VALUE`: appends an element to an array.\n",
+            "- `--timeout=DURATION`: timeout for `--wait` (",
+            "`ETCD_WATCH_*`",
+            "Exit status: that of the program");
+  }
 }
