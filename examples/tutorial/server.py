@@ -28,9 +28,9 @@ def call(method, path, body=None):
 class Greeter(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         try:
-            language = call("GET", "kv/shop/web?raw").get("language")
+            language = call("GET", "kv/shop/greeter?raw").get("language")
         except OSError as error:
-            return self.respond(503, f"cannot read the key shop/web: {error}")
+            return self.respond(503, f"cannot read the key shop/greeter: {error}")
         if language not in GREETINGS:
             return self.respond(500, f"unknown language {language}")
         return self.respond(200, f"{GREETINGS[language]} from {HOST}")

@@ -33,6 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * greeting, and the {@code console} blocks are the commands and output of a second terminal. A line
  * of three dots stands for omitted output.
  *
+ * <p>The tutorial's canary depends on the name of its key, because a hash orders the nodes.
+ *
  * <p>The documented ports are replaced, because another test may use them. A listener at Serf's
  * port 7373 represents the agent of the machine, which the documents must not use.
  */
