@@ -154,7 +154,10 @@ public enum ProblemCode {
   ADDRESS_REASSIGNED(139, Kind.NODE),
   REMOVAL_FAILED(140, Kind.NODE),
   FILES_POLLED(141, Kind.MACHINE),
-  FAIL_OPEN_MISMATCH(142, Kind.NODE);
+  FAIL_OPEN_MISMATCH(142, Kind.NODE),
+  RUN_FAILED(143, Kind.HANDLER),
+  RUN_MISSING(144, Kind.HANDLER),
+  EVENTS_HANDLED_TWICE(145, Kind.HANDLER);
 
   private final int number;
   private final Kind kind;

@@ -10,8 +10,13 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Tracked;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Delivers events and queries to the handlers. */
@@ -19,6 +24,7 @@ final class HandlerModule implements AgentModule, SnapshotListener {
   final AgentHandlers handlers;
   private final Context context;
   private final AtomicBoolean isNewAgent = new AtomicBoolean();
+  private final Tracked<List<Problem>> duplicateHandling = new Tracked<>(List.of());
 
   HandlerModule(
       Context context, SerfHandlerProxy proxy, ConfigModule config, Duration responseDelay) {
@@ -46,6 +52,7 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     if (context.settings().value(SettingsTable.CONFIG_SYNC)) {
       registry.report("configuration handler", Duration.ZERO, handlers::configurationProblems);
     }
+    registry.report("duplicate handling", Duration.ZERO, duplicateHandling::get);
     registry.metrics.add(handlers::collect);
     registry.onDisk.add("handler retries", Duration.ZERO, handlers::retryCallbacks);
     registry.onDisk.add("handler status", Registry.SPACING, handlers::writeStatus);
@@ -64,8 +71,15 @@ final class HandlerModule implements AgentModule, SnapshotListener {
       return;
     }
     try {
-      Handlers.duplicateHandlingWarning(context.settings(), context.client().stats())
-          .ifPresent(Context::warn);
+      Optional<String> warning =
+          Handlers.duplicateHandlingWarning(context.settings(), context.client().stats());
+      warning.ifPresent(Context::warn);
+      if (context.workload().mode() != Workload.Mode.WATCH) {
+        Problem twice =
+            Problem.warning(
+                ProblemCode.EVENTS_HANDLED_TWICE, "both the daemon and serf-handler event run");
+        duplicateHandling.set(warning.map(twice::because).stream().toList());
+      }
     } catch (SerfException e) {
       Daemon.LOG.log(Level.DEBUG, "cannot read the event handlers of Serf: " + e.getMessage());
     }

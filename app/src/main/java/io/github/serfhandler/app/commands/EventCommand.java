@@ -6,6 +6,8 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.diagnostics.DaemonlessNode;
+import io.github.serfhandler.app.diagnostics.RunRecord;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.log.EventLog;
 import io.github.serfhandler.app.log.StderrLogger;
@@ -16,13 +18,23 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.EventStream;
 import io.github.serfhandler.client.MemberEvent;
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
+import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UnknownEvent;
+import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.status.EventStatus;
+import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.exec.OutputTail;
 import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.handler.ConsumerHandler;
 import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.handler.HandlerException;
 import io.github.serfhandler.handler.HandlerProvider;
@@ -32,6 +44,7 @@ import io.github.serfhandler.handler.dispatch.ForkedEvent;
 import io.github.serfhandler.handler.dispatch.MissingConfigHandler;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.handler.dispatch.OneShotRun;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
@@ -42,6 +55,7 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code event}: the command that the Serf agent forks for each event. For a query it prints only
@@ -124,6 +138,13 @@ final class EventCommand implements Command.Work {
     }
     ProgramRunner.export(settings.variables());
     OutputTail printed = captureOutput();
+    if (forked.event() instanceof QueryEvent query && query.name().equals(NodeStatus.QUERY)) {
+      // With a payload, the query is a message between daemons.
+      if (query.payload().isEmpty() && !DaemonlessNode.defersToDaemon(settings, node.self())) {
+        invocation.out().writeBytes(EventStatus.response(problems(settings, node, log)));
+      }
+      return ExitStatus.DONE;
+    }
     OneShotRun.Report report;
     try {
       SerfHandlerProxy proxy = Handlers.load(settings, providers, /* isDaemon= */ false, log::log);
@@ -140,6 +161,7 @@ final class EventCommand implements Command.Work {
       }
     } catch (SettingsException e) {
       log.log(Level.ERROR, "", e);
+      record(settings, forked.event(), "the handlers could not be loaded", "");
       if (forked.event() instanceof QueryEvent query) {
         // The sender is waiting for a response, and Serf discards the output of a failed process.
         invocation.out().writeBytes(Messages.failedAnswer(query, node.self().name()).bytes());
@@ -157,11 +179,77 @@ final class EventCommand implements Command.Work {
     }
     invocation.out().writeBytes(report.answer().bytes());
     log(report, node.updated(), log);
+    String failure = failure(report, /* ofCallbacks= */ false);
+    if (failure.isEmpty() && !node.problems().isEmpty()) {
+      failure = "a file could not be updated or reloaded";
+    }
+    record(settings, report.event(), failure, failure(report, /* ofCallbacks= */ true));
     boolean query = report.event() instanceof QueryEvent;
     if ((report.failed() && !query) || report.event() instanceof UnknownEvent) {
       invocation.report(report.summary());
     }
     return report.shouldExitWithFailure() ? ExitStatus.FAILED : ExitStatus.DONE;
+  }
+
+  private List<Problem> problems(Settings settings, ForkedNode node, System.Logger log) {
+    try {
+      boolean writesFiles =
+          Handlers.load(settings, providers, /* isDaemon= */ false, log::log)
+              .handlersFor(node.self().roles())
+              .stream()
+              .anyMatch(ConsumerHandler.class::isInstance);
+      return new DaemonlessNode(settings, System.currentTimeMillis()).respond(writesFiles);
+    } catch (SettingsException e) {
+      return List.of(DaemonlessNode.cannotRun(String.valueOf(e.getMessage())));
+    }
+  }
+
+  /** Names what failed, without the messages, which may quote a payload; empty if nothing did. */
+  private static String failure(OneShotRun.Report report, boolean ofCallbacks) {
+    for (HandlerCall call : report.calls()) {
+      if (call.failed() && call.handler().contains(".configChanged") == ofCallbacks) {
+        return call.handler()
+            + (call.outcome() == HandlerCall.Outcome.TIMED_OUT ? " timed out" : " failed");
+      }
+    }
+    return "";
+  }
+
+  /**
+   * Records the run, unless it is for a query that changes no configuration, whose sender sees the
+   * result.
+   */
+  private static void record(
+      Settings settings, SerfEvent event, String failure, String callbackFailure) {
+    boolean isMember = event instanceof MemberEvent;
+    Key key = isMember ? null : publishedKey(event);
+    if (!isMember && key == null && (event instanceof QueryEvent || Messages.isInternal(event))) {
+      return;
+    }
+    RunRecord runs = RunRecord.ofEvent(settings);
+    runs.addRun(System.currentTimeMillis());
+    runs.setResult(
+        isMember ? "member event" : key == null ? Messages.of(event) : "update of " + key, failure);
+    if (isMember || (key != null && key.name().startsWith(SharedMetadata.KEY_PREFIX))) {
+      runs.setNewMetadata(!isMember);
+    }
+    if (isMember || !callbackFailure.isEmpty()) { // Each member event retries the failed calls.
+      runs.setResult("call of configChanged", callbackFailure);
+    }
+    runs.save();
+  }
+
+  private static @Nullable Key publishedKey(SerfEvent event) {
+    if (!Messages.isPublication(event)) {
+      return null;
+    }
+    Payload payload =
+        event instanceof UserEvent user ? user.payload() : ((QueryEvent) event).payload();
+    try {
+      return ConfigMessage.parse(payload.bytes()).key();
+    } catch (RejectedException e) {
+      return null; // ConfigHandler has logged the invalid message.
+    }
   }
 
   private static NodeQueries responders(ForkedNode node) {

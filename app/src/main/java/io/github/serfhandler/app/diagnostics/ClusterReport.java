@@ -41,6 +41,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * @param problems the problems, the most severe first
  * @param nodes the number of alive nodes
  * @param services the number of services in the cluster
- * @param handlers the number of nodes on which serf-handler responds
+ * @param handlers the number of nodes on which serf-handler responds or has recorded runs
  * @param rollouts the rolling updates in progress
  * @param uses the results of the consumers' reachability checks
  */
@@ -132,7 +133,21 @@ public record ClusterReport(
       Set<String> serfOnly = SerfOnlyNodes.find(client, self, members, before);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot, serfOnly);
       StatusQuery query = new StatusQuery(client, snapshot, known, serfOnly);
-      ClusterStatus status = query.ask(isDaemonRunning, now);
+      boolean isDaemonless = DaemonlessNode.isRecognised(settings);
+      if (isDaemonless) {
+        query.expectEventAnywhere();
+      }
+      // On a node without the daemon, the lock belongs to render or watch, which do not respond.
+      ClusterStatus status = query.ask(isDaemonRunning && !isDaemonless, now);
+      if (isDaemonless
+          && !status.answers().containsKey(self)
+          && !query.eventNodes().contains(self)
+          && new DaemonlessNode(settings, now).expectsResponse()) {
+        query.awaitLocalEvent();
+      }
+      List<Problem> ofEvent = query.eventProblems();
+      Set<String> responding = new HashSet<>(query.eventNodes());
+      responding.addAll(status.answers().keySet());
       ConsumerReports uses = query.consumerReports(QueryEnd.ANSWERS, maxCheckAge);
       KnownNodes latest = status.update(known);
       NodeStatus local = status.answers().get(self);
@@ -153,6 +168,10 @@ public record ClusterReport(
       if (!isDaemonRunning) {
         own.addAll(endedRetentions(settings, members));
       }
+      if (isDaemonless && responding.add(self)) {
+        own.addAll(new DaemonlessNode(settings, now).withoutResponse());
+      }
+      list.others("event", () -> ofEvent);
       list.foundElsewhere(status::found);
       list.others("found", () -> found);
       list.own("own", () -> own);
@@ -167,7 +186,7 @@ public record ClusterReport(
           (int)
               alive.stream()
                   .map(Node::name)
-                  .filter(name -> latest.hasHandler(name) || status.answers().containsKey(name))
+                  .filter(name -> latest.hasHandler(name) || responding.contains(name))
                   .count(),
           status.rollouts(),
           uses);

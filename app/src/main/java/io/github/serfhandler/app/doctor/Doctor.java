@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.settings.Factories;
@@ -69,7 +70,13 @@ public final class Doctor {
                 .forEach(problem -> found.warn("programs", problem, "")));
     StatusChecks status = new StatusChecks(daemon, isDaemonAlive, found);
     awaitStart();
-    if (!daemon.isRunning()) {
+    boolean isDaemonless = !daemon.isRunning() && DaemonlessNode.isRecognised(settings);
+    if (isDaemonless) {
+      found.ok(
+          "setup",
+          "this node runs without the daemon; "
+              + String.join("; ", new DaemonlessNode(settings, clock.millis()).lastRuns()));
+    } else if (!daemon.isRunning()) {
       SetupAdvice.of(settings).ifPresent(advice -> found.warn("setup", advice, ""));
     }
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
@@ -99,11 +106,15 @@ public final class Doctor {
         agent -> run("files", () -> FileChecks.files(settings, configuration, agent, found)));
     // The daemon may have started together with this command and not opened its ports yet.
     awaitStart();
-    run("api", () -> MachineChecks.api(settings, found));
+    if (!isDaemonless) { // The settings of the package name ports that only the daemon opens.
+      run("api", () -> MachineChecks.api(settings, found));
+    }
     run("network", () -> MachineChecks.network(settings, found));
     run(InboundPortCheck.SUBJECT, () -> InboundPortCheck.run(settings, report, found));
-    run("api socket", () -> SocketChecks.run(settings, found));
-    run("dns", () -> MachineChecks.dns(settings, found));
+    if (!isDaemonless) {
+      run("api socket", () -> SocketChecks.run(settings, found));
+      run("dns", () -> MachineChecks.dns(settings, found));
+    }
     run(
         SerfVersionCheck.SUBJECT,
         () -> SerfVersionCheck.run(Machine.local(), SerfStartCheck::output, found));

@@ -177,7 +177,7 @@ final class FileChecks {
       found.warn(
           "files",
           file + " is out of date",
-          "check that the daemon is running with these settings. To update the file, run: serf-handler members");
+          "check that serf-handler runs with these settings. To update the file, run: serf-handler members");
     }
   }
 }

@@ -32,7 +32,7 @@ public final class Handlers {
             && agent.section("event_handlers").values().stream()
                 .anyMatch(script -> EVENT_COMMAND.matcher(script).find())
         ? Optional.of(
-            "the Serf agent also starts serf-handler for each event, so events are handled twice and queries may be answered late: remove \"serf-handler event\" from its event_handlers, or set events: off in the settings")
+            "the Serf agent also starts serf-handler for each event, so events are handled twice and queries may be answered late: remove \"serf-handler event\" from its event_handlers and restart Serf, or set events: off in the settings")
         : Optional.empty();
   }
 

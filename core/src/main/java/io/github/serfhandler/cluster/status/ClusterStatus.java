@@ -336,16 +336,7 @@ public record ClusterStatus(
     answers.forEach(
         (node, status) -> {
           if (!node.equals(snapshot.self()) && isAlive(node, snapshot)) {
-            status.problems().forEach(problem -> problems.add(problem.on(List.of(node))));
-            if (status.omittedProblems() > 0) {
-              problems.add(
-                  Problem.warning(
-                          ProblemCode.MORE_PROBLEMS,
-                          "the node has more problems than fit in its response")
-                      .fix(NodeStatus.MORE)
-                      .naming(node)
-                      .on(List.of(node)));
-            }
+            problems.addAll(status.problemsOn(node));
           }
         });
     return problems;

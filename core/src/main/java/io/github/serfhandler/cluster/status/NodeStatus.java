@@ -215,6 +215,19 @@ public record NodeStatus(
         flags);
   }
 
+  /** Returns the problems as those of a node, with a further one if any were omitted. */
+  List<Problem> problemsOn(String node) {
+    List<Problem> all = new ArrayList<>(problems);
+    if (omittedProblems > 0) {
+      all.add(
+          Problem.warning(
+                  ProblemCode.MORE_PROBLEMS, "the node has more problems than fit in its response")
+              .fix(MORE)
+              .naming(node));
+    }
+    return all.stream().map(one -> one.on(List.of(node))).toList();
+  }
+
   /** Returns the node's setting {@code fail_open}. Earlier releases always fail open. */
   public boolean failsOpen() {
     return !flags.contains(Flag.FAIL_OPEN_OFF);

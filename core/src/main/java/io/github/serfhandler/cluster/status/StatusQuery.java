@@ -10,6 +10,7 @@ import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
@@ -42,6 +43,11 @@ public final class StatusQuery {
   /** The connect timeout for a node in the same network. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
+  /** Serf coalesces member events for up to 3 s before it starts a handler. */
+  private static final Duration MEMBER_EVENT_DELAY = Duration.ofMillis(3500);
+
+  private static final Duration LOCAL_EVENT_TIMEOUT = Duration.ofSeconds(8);
+
   /** Limits the gossip and the delay when the requests to many services fail. */
   static final int MAX_SUSPECT_QUERIES = 4;
 
@@ -53,6 +59,13 @@ public final class StatusQuery {
   private final Set<String> asked;
 
   private final Map<String, NodeStatus> answers = new HashMap<>();
+
+  /**
+   * The nodes without a known daemon that a command waits for, because they may run {@code event}.
+   */
+  private final Set<String> mayRunEvent;
+
+  private final Map<String, NodeStatus> eventAnswers = new HashMap<>();
 
   /**
    * Creates a query without sending it.
@@ -68,6 +81,70 @@ public final class StatusQuery {
     this.known = known;
     this.asked = names(MemberStatus.ALIVE);
     asked.removeIf(name -> name.equals(snapshot.self()) || !known.hasHandler(name));
+    this.mayRunEvent = names(MemberStatus.ALIVE);
+    mayRunEvent.removeIf(
+        name -> known.hasHandler(name) || known.release(name) != Release.WITHOUT_RECORDS);
+  }
+
+  /** Waits for all nodes, because no local daemon has found out which of them run {@code event}. */
+  public void expectEventAnywhere() {
+    mayRunEvent.addAll(names(MemberStatus.ALIVE));
+    mayRunEvent.removeAll(asked);
+  }
+
+  /** Queries this node again, for longer, because {@code event} starts slowly on a busy machine. */
+  public void awaitLocalEvent() {
+    add(
+        nodes.only(
+            Queries.STATUS.request("").timeout(LOCAL_EVENT_TIMEOUT).end(QueryEnd.ANSWERS),
+            List.of(snapshot.self())));
+  }
+
+  /** Returns the nodes on which {@code event} has responded. */
+  public Set<String> eventNodes() {
+    return Set.copyOf(eventAnswers.keySet());
+  }
+
+  /**
+   * Returns the problems that {@code event} has reported, and a note about the silent nodes that
+   * may run it. Nodes with outdated files are queried again, because a member event may be
+   * imminent.
+   */
+  public List<Problem> eventProblems() {
+    List<String> outdated = new ArrayList<>();
+    eventAnswers.forEach(
+        (node, status) -> {
+          if (status.problems().stream()
+              .anyMatch(one -> one.code() == ProblemCode.FILE_OUTDATED && !one.isNote())) {
+            outdated.add(node);
+          }
+        });
+    if (!outdated.isEmpty()) {
+      try {
+        Thread.sleep(MEMBER_EVENT_DELAY.toMillis());
+        add(nodes.only(Queries.STATUS.request("").end(QueryEnd.ANSWERS), outdated));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    List<Problem> problems = new ArrayList<>();
+    eventAnswers.forEach((node, status) -> problems.addAll(status.problemsOn(node)));
+    Set<String> silent = new TreeSet<>(mayRunEvent);
+    silent.removeIf(
+        name ->
+            name.equals(snapshot.self())
+                || answers.containsKey(name)
+                || eventAnswers.containsKey(name));
+    if (!silent.isEmpty()) {
+      problems.add(
+          Problem.of(
+                  Problem.Severity.NOTE,
+                  ProblemCode.STATUS_INCOMPLETE,
+                  "not checked, because neither a daemon nor serf-handler event responds")
+              .fix(NodeStatus.MORE)
+              .on(silent));
+    }
+    return problems;
   }
 
   private Set<String> names(MemberStatus status) {
@@ -91,6 +168,7 @@ public final class StatusQuery {
    */
   public ClusterStatus ask(boolean isHere, long now) {
     Set<String> expected = asked.isEmpty() ? names(MemberStatus.ALIVE) : new TreeSet<>(asked);
+    expected.addAll(mayRunEvent);
     if (isHere) {
       expected.add(snapshot.self());
       asked.add(snapshot.self()); // The local daemon may be hanging.
@@ -230,6 +308,20 @@ public final class StatusQuery {
   }
 
   private void add(ClusterQuery.Answers found) {
-    answers.putAll(found.decode(Queries.STATUS));
+    found
+        .answers()
+        .forEach(
+            (node, response) -> {
+              if (EventStatus.matches(response)) {
+                EventStatus.TYPE
+                    .response(node, response)
+                    .ifPresent(one -> eventAnswers.put(node, one));
+              } else {
+                Queries.STATUS.response(node, response).ifPresent(one -> answers.put(node, one));
+              }
+            });
+    if (eventAnswers.containsKey(snapshot.self())) {
+      asked.remove(snapshot.self()); // A daemon with events: off.
+    }
   }
 }

@@ -182,6 +182,21 @@ class QuerySizeTest {
         .allMatch(reason -> reason.contains("truncated") && !reason.contains("only"));
   }
 
+  @Test
+  void statusOfEventFitsAndIsNotTakenForThatOfADaemon() {
+    for (int length = 1; length < 400; length += 7) {
+      byte[] response =
+          EventStatus.response(
+              Collections.nCopies(
+                  200, Problem.warning(ProblemCode.RUN_FAILED, "x".repeat(length))));
+
+      assertThat(received(EventStatus.TYPE, response).problemsOn(NAME))
+          .extracting(Problem::code)
+          .contains(ProblemCode.MORE_PROBLEMS);
+      assertThat(Queries.STATUS.response(NAME, Payload.of(response))).isEmpty();
+    }
+  }
+
   private void suspect() {
     SuspectQuery query = new SuspectQuery(SERVICE, NUMBER);
     // Without the filter, the query would reach the handlers of earlier releases.

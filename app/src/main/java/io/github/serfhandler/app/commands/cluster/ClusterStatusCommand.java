@@ -12,6 +12,7 @@ import io.github.serfhandler.app.commands.config.ProgressThrottle;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.doctor.SerfStartCheck;
 import io.github.serfhandler.app.doctor.StartingAgent;
@@ -108,7 +109,9 @@ public final class ClusterStatusCommand {
     @Nullable ClusterReport awaited = isWaiting ? awaitHealthy() : null;
     // Check after the wait, because during an upgrade the daemon starts only in the meantime.
     // Without the key, the error of the relay says the same.
-    if (!agent.isRunning() && !Factories.isRpcKeyDenied(invocation.settings())) {
+    if (!agent.isRunning()
+        && !Factories.isRpcKeyDenied(invocation.settings())
+        && !DaemonlessNode.isRecognised(invocation.settings())) {
       invocation.note(SetupAdvice.of(invocation.settings()).orElseGet(agent::notRunningWarning));
     }
     if (!invocation.value(WATCH)) {

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.diagnostics.RunRecord;
 import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
@@ -20,9 +21,11 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
@@ -42,8 +45,31 @@ public final class MembersCommand implements Command.Work {
 
   @Override
   public int run(Invocation invocation) {
-    terminalNote(StandardStreams.errIsTerminal()).ifPresent(invocation::note);
-    return run(invocation, invocation.settings());
+    boolean isManual = StandardStreams.errIsTerminal();
+    terminalNote(isManual).ifPresent(invocation::note);
+    try {
+      List<String> failedReloads = new CopyOnWriteArrayList<>();
+      int status = run(invocation, invocation.settings(), failedReloads::add);
+      record(
+          invocation.settings(),
+          isManual,
+          failedReloads.isEmpty() ? "" : "a reload command failed");
+      return status;
+    } catch (RuntimeException e) {
+      record(invocation.settings(), isManual, String.valueOf(e.getMessage()));
+      throw e;
+    }
+  }
+
+  /** Records a run, unless it is from a terminal, which says nothing about the cron job. */
+  private static void record(Settings settings, boolean isManual, String failure) {
+    // A failed run must not create the directory, whose name may be mistyped.
+    if (!isManual && Files.isDirectory(settings.value(SettingsTable.CONF_DIR))) {
+      RunRecord runs = RunRecord.ofMembers(settings);
+      runs.addRun(System.currentTimeMillis());
+      runs.setResult("run of serf-handler members", failure);
+      runs.save();
+    }
   }
 
   /** Returns a note for people who expect a list of members, as Serf and Consul print it. */
@@ -60,8 +86,17 @@ public final class MembersCommand implements Command.Work {
    * @throws FailedException if a file could not be written; the others are written
    */
   public static int run(Invocation invocation, Settings settings) {
+    return run(invocation, settings, reload -> {});
+  }
+
+  private static int run(Invocation invocation, Settings settings, Consumer<String> failedReloads) {
     PassResult result =
-        pass(settings, invocation.configStore(), "", invocation::warn, invocation::warn);
+        pass(
+            settings,
+            invocation.configStore(),
+            "",
+            invocation::warn,
+            failedReloads.andThen(invocation::warn));
     List<String> failures = new ArrayList<>(result.failures());
     failures.addAll(result.withoutInput());
     if (!failures.isEmpty()) {

@@ -250,7 +250,7 @@ public final class ProductNodes {
    */
   Optional<List<RolloutProgress>> rollouts(Key key, Collection<String> nodes) {
     ClusterQuery.Answers found = query(Queries.STATUS.request(""), nodes, false);
-    Collection<NodeStatus> statuses = decode(Queries.STATUS, found, new HashMap<>()).values();
+    Collection<NodeStatus> statuses = found.decode(Queries.STATUS).values();
     List<RolloutProgress> all =
         statuses.stream().flatMap(status -> status.rollouts().stream()).toList();
     boolean mayBeOmitted =

@@ -1,0 +1,131 @@
+package io.github.serfhandler.app.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.PackagedProgram;
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.testkit.SerfCluster;
+import io.github.serfhandler.testkit.SerfNode;
+import io.github.serfhandler.testkit.SerfOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code status} with real Serf agents that start {@code event}. */
+@Timeout(600)
+class WithoutDaemonStatusIT {
+  @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension final Programs programs = new Programs();
+  @TempDir Path temp;
+
+  /** Starts a node whose event handler does nothing while the node's settings file is missing. */
+  private SerfNode start(String name, String filter) throws IOException {
+    String handler =
+        "%1$s=[ ! -f %2$s/%3$s.yml ] || env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS %2$s/serf-handler event --config=%2$s/%3$s.yml"
+            .formatted(filter, temp, name);
+    SerfNode node =
+        serf.start(
+            SerfOptions.named(name)
+                .withTag("products", "p")
+                .withProfile("lan")
+                .withEventHandler(handler));
+    String settings =
+        "{rpc.addr: '%s', conf_dir: %s, handlers.scripts: ['user:deploy=grep good']}"
+            .formatted(node.rpcAddr(), temp.resolve(name));
+    Files.move(Files.writeString(temp.resolve("next"), settings), temp.resolve(name + ".yml"));
+    node.setTag("svc", "p/web");
+    Waiting.until(
+        "the files",
+        () -> assertThat(temp.resolve(name + "/services.json")).content().contains("web"));
+    return node;
+  }
+
+  @BeforeEach
+  void install() throws IOException {
+    Programs.writeLauncher(temp);
+  }
+
+  private String[] command(String name, SerfNode node, String option) {
+    return new String[] {
+      name, "--rpc-addr=" + node.rpcAddr(), "--conf-dir=" + temp.resolve(node.name()), option
+    };
+  }
+
+  /** Waits until a node reports exactly these problems, apart from notes. */
+  private void awaitProblems(SerfNode node, String... expected) {
+    Waiting.until(
+        "the status on " + node.name(),
+        () -> {
+          Run run = Run.of(command("status", node, "--json"));
+          assertThat(
+                  JsonValue.parse(run.out()).asArray().elements().stream()
+                      .map(Problem::parse)
+                      .filter(one -> !one.isNote())
+                      .map(one -> one.code().word() + " " + one.nodes()))
+              .as(run.toString())
+              .containsExactlyInAnyOrder(expected);
+          assertThat(run.status()).isEqualTo(expected.length == 0 ? 0 : 1);
+        });
+  }
+
+  @Test
+  void bothKindsOfNodeSeeTheProblemsOfEvent() throws IOException {
+    SerfNode a = start("a", "*");
+    SerfNode b = serf.start(SerfOptions.named("b").withProfile("lan").withTag("products", "p"));
+    b.join(a);
+    PackagedProgram unused =
+        programs.start(command("agent", b, "--products=p")).awaitErr("updated services.json");
+
+    a.event("deploy", "bad");
+    a.event("other", "");
+    awaitProblems(a, "run_failed [a]");
+    awaitProblems(b, "run_failed [a]");
+
+    a.event("deploy", "good");
+    awaitProblems(a);
+    awaitProblems(b);
+
+    Files.delete(temp.resolve("a.yml"));
+    awaitProblems(a, "run_missing [a]");
+    Waiting.until(
+        "the note",
+        () ->
+            assertThat(Run.of(command("status", b, "--format=table")).out())
+                .contains("a: not checked")
+                .doesNotContain("critical"));
+  }
+
+  @Test
+  void eventDoesNotHideADaemon() throws IOException {
+    SerfNode a = start("a", "*");
+    PackagedProgram daemon =
+        programs.start(command("agent", a, "--products=p")).awaitErr("handled twice");
+    awaitProblems(a, "events_handled_twice [a]");
+
+    assertThat(daemon.signal("KILL").status()).isNotZero();
+    assertThat(Run.of(command("members", a, "--products=p")).status()).isZero();
+    awaitProblems(a, "daemon_unavailable [a]");
+
+    Files.delete(temp.resolve("a/.serf-handler/nodes.json"));
+    awaitProblems(a);
+  }
+
+  @Test
+  void aHandlerThatReceivesNoQueriesIsJudgedByItsFiles() throws IOException {
+    SerfNode a = start("a", "member-join,member-update");
+    awaitProblems(a);
+
+    Files.delete(temp.resolve("a.yml"));
+    a.setTag("svc", "p/db");
+    awaitProblems(a, "file_outdated [a]");
+  }
+}
