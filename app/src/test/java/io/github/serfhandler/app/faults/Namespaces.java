@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * reads from a pipe that this JVM holds open. When the JVM ends, the kernel closes the pipe, the
  * process ends, and the kernel kills all processes in the namespace.
  */
-final class Namespaces implements AutoCloseable {
+public final class Namespaces implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 60;
 
   private final Process holder;
@@ -38,7 +38,7 @@ final class Namespaces implements AutoCloseable {
   }
 
   /** Creates namespaces that also have their own network, with only a loopback interface. */
-  static Namespaces ofNetwork() {
+  public static Namespaces ofNetwork() {
     Namespaces made = open("--mount", "--net");
     return made.where("ip link set lo up", "may not set up a network here: needs iproute2");
   }
@@ -46,7 +46,7 @@ final class Namespaces implements AutoCloseable {
   /**
    * Runs a setup script inside the namespaces. If the script fails, the test is skipped or fails.
    */
-  Namespaces where(String script, String reason, String... values) {
+  public Namespaces where(String script, String reason, String... values) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-e", "-c", script, "sh"));
     command.addAll(List.of(values));
     Ended ended = end(command);
@@ -97,7 +97,7 @@ final class Namespaces implements AutoCloseable {
    * Returns a modifier that makes a program start inside the namespaces. The program is still a
    * child of this JVM and receives its signals.
    */
-  Consumer<ProcessBuilder> inside() {
+  public Consumer<ProcessBuilder> inside() {
     return builder -> builder.command(inside(builder.command()));
   }
 

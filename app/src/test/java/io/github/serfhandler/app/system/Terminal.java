@@ -9,6 +9,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
  * A Bash session that keeps its variables and background jobs between commands, as a reader's
@@ -23,6 +24,11 @@ final class Terminal {
   record Result(int status, String output) {}
 
   Terminal(Programs programs, Path directory) throws IOException {
+    this(programs, directory, child -> {});
+  }
+
+  /** Starts the shell after changes to its command, such as entering namespaces. */
+  Terminal(Programs programs, Path directory, Consumer<ProcessBuilder> changes) throws IOException {
     files = Files.createTempDirectory(directory, "terminal");
     keyboard =
         programs
@@ -30,6 +36,7 @@ final class Terminal {
                 child -> {
                   child.directory(directory.toFile()).redirectInput(ProcessBuilder.Redirect.PIPE);
                   child.environment().put("no_proxy", "*");
+                  changes.accept(child);
                 },
                 "exec bash")
             .process()
