@@ -846,7 +846,10 @@ public final class Rollout {
     } else if (blockedSince == null) {
       blockedSince = now;
     } else if (now - blockedSince > timeoutNanos) {
-      fail(FailureKind.NOT_NOW, obstacle.get());
+      // An unhealthy node of the batch reaches its own timeout now, and knows the cause.
+      if (isLate(blockedSince, now) || current().stream().noneMatch(this::isBroken)) {
+        fail(FailureKind.NOT_NOW, obstacle.get());
+      }
     }
   }
 

@@ -114,6 +114,28 @@ class RolloutTest {
     assertThat(rollout.end()).hasValue(FailureKind.BUSY); // BUSY makes the publisher retry soon.
   }
 
+  /** The canary's failure leaves the other node with the last instance, which blocks its batch. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void waitsBrieflyForTheVerdictOfTheNodeThatBlocksTheNextBatch(boolean sendsVerdict) {
+    List<String> web = List.of("shop/web");
+    Member last = new Member("web4", true, web, List.of());
+    rollout.members(List.of(new Member("web3", true, web, List.of()), last), 0);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.STATUS_REQUEST);
+    rollout.answered("web3", READY, 1);
+    rollout.answered("web4", READY, 1);
+    assertThat(rollout.step(2).expected()).containsExactly("web3");
+    rollout.members(List.of(new Member("web3", true, List.of(), web), last), 3);
+    for (int second = 2; second < 90 && rollout.failure().isEmpty(); second += 2) {
+      long now = Duration.ofSeconds(second).toNanos();
+      State state = sendsVerdict && second > 64 ? State.RETURNED : State.LENT;
+      rollout.answered("web3", new BatchResponse(state, true, 1, -1, "status 500"), now);
+      assertThat(rollout.step(now).kind()).isEqualTo(Kind.ASK);
+    }
+    assertThat(rollout.failure().orElseThrow())
+        .contains(sendsVerdict ? "failed on web3: status 500" : "only web4");
+  }
+
   @Test
   void aNodeThatLeavesDuringItsBatchDoesNotPassTheHealthGate() {
     List<Member> both =
