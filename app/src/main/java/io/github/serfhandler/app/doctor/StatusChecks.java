@@ -63,7 +63,7 @@ final class StatusChecks {
 
   private void daemon(JsonValue status) {
     String state = status.required("state").asText();
-    String since = status.required("since").asText();
+    String since = status.required("since").asText().replaceFirst("\\.\\d+Z$", "Z");
     long pid = status.required("pid").asLong();
     String process = "process " + pid;
     if (state.equals("stopped")) {

@@ -13,6 +13,7 @@ import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
+import io.github.serfhandler.app.diagnostics.PairLabels;
 import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.doctor.SerfStartCheck;
 import io.github.serfhandler.app.doctor.StartingAgent;
@@ -266,7 +267,9 @@ public final class ClusterStatusCommand {
                   count(report.services(), "service"),
                   count(report.handlers(), "node")));
     }
-    report.problems().forEach(this::print);
+    report.problems().stream()
+        .map(new PairLabels(invocation::configStore)::apply)
+        .forEach(this::print);
     report.rollouts().forEach(rollout -> invocation.print(rollout.toString()));
   }
 
