@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
@@ -60,6 +61,7 @@ public final class AgentLock implements AutoCloseable {
         Optional<FileLock> lock = FileLock.acquire(channel, TIMEOUT);
         if (lock.isPresent()) {
           write(channel, "");
+          LocalTags.awaitCommand(confDir, warning -> log.accept(Level.WARNING, warning));
           return new AgentLock(confDir, channel, lock.get());
         }
         if (stopped.getAsBoolean()) {

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.commands.config.Run;
@@ -16,11 +17,13 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Installed;
 import io.github.serfhandler.testkit.Records;
+import io.github.serfhandler.util.FileLock;
 import io.github.serfhandler.util.TimedExchange;
 import io.github.serfhandler.util.http.HttpServer;
 import java.io.IOException;
@@ -38,8 +41,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -103,6 +109,37 @@ class LocalServiceCommandsTest {
       assertThat(lock).isNotNull();
       assertThat(checks().assertDone().out()).containsPattern("shop/web:80 +healthy ");
     }
+  }
+
+  /** Otherwise both write announced.json, and an entry that it loses stays in the tags for good. */
+  @Test
+  void aDrainAndAStartingDaemonNeverBothOwnTheTags() throws Exception {
+    Files.createDirectories(conf.resolve(".serf-handler"));
+    FutureTask<Run> drain;
+    FutureTask<AgentLock> start;
+    try (FileLock ofAnotherCommand = LocalTags.lock(conf, warning -> {})) {
+      assertThat(ofAnotherCommand).isNotNull();
+      drain = blockedOnTheTags(() -> run("drain"));
+      start = blockedOnTheTags(() -> AgentLock.acquire(conf, (level, line) -> {}, () -> false));
+    }
+    try (AgentLock daemon = start.get()) {
+      assertThat(daemon).isNotNull();
+      assertThat(drain.get().status()).isZero();
+    }
+    assertThat(conf.resolve(".serf-handler/drained.json")).content().contains("shop/web");
+    assertThat(conf.resolve(".serf-handler/announced.json")).doesNotExist();
+  }
+
+  private static <T> FutureTask<T> blockedOnTheTags(Callable<T> work) {
+    FutureTask<T> task = new FutureTask<>(work);
+    Thread thread = new Thread(task);
+    thread.start();
+    await()
+        .until(
+            () ->
+                Stream.of(thread.getStackTrace())
+                    .anyMatch(frame -> frame.getClassName().equals(LocalTags.class.getName())));
+    return task;
   }
 
   /** After a reboot, another program can have the process ID of the daemon. */

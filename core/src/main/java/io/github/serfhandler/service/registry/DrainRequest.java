@@ -101,8 +101,8 @@ public record DrainRequest(
    * Executes this request directly on the state files of a daemon that does not respond. The node's
    * services are determined from those files, the settings and the tags; no checks are run.
    *
-   * @param serf the client through which the tags are updated; null if the Serf agent is
-   *     unavailable or a running daemon will set the tags
+   * @param serf the client through which the tags are updated, under {@link LocalTags#lock}; null
+   *     if the Serf agent is unavailable or a running daemon will set the tags
    * @throws IllegalArgumentException if the node does not have the service
    */
   public Outcome applyToFiles(
@@ -118,7 +118,7 @@ public record DrainRequest(
     services.adopt(present);
     Outcome outcome = services.drainer().apply(this);
     if (serf != null && outcome.unsaved.isEmpty() && !outcome.isNodeDrained) {
-      LocalTags.Change unused = services.announce(serf);
+      LocalTags.Change unused = services.announceWithoutLock(serf);
     }
     return outcome;
   }

@@ -623,7 +623,7 @@ public final class LocalServices {
     }
   }
 
-  /** Like {@link #announce}, but without the lock file, whose disk does not respond. */
+  /** Like {@link #announce}, for a caller that holds the lock file, or cannot wait for its disk. */
   LocalTags.Change announceWithoutLock(SerfClient client) {
     LocalTags.Change change = null;
     try {

@@ -72,7 +72,21 @@ public final class LocalTags {
     return new Change(before, after);
   }
 
-  private static @Nullable FileLock lock(@Nullable Path confDir, Consumer<String> warnings)
+  /**
+   * Waits for a command that found no daemon and is still changing the tags. A daemon calls this
+   * after it has locked the directory, and before it reads which entries serf-handler has added.
+   */
+  public static void awaitCommand(Path confDir, Consumer<String> warnings)
+      throws IOException, InterruptedException {
+    boolean wasUsed = Files.exists(confDir.resolve(StateFile.FOLDER).resolve(LOCK));
+    FileLock held = wasUsed ? lock(confDir, warnings) : null;
+    if (held != null) {
+      held.close();
+    }
+  }
+
+  /** Takes the lock of {@link #change}, or returns null if it is unavailable. */
+  public static @Nullable FileLock lock(@Nullable Path confDir, Consumer<String> warnings)
       throws InterruptedException {
     Path folder = confDir == null ? null : confDir.resolve(StateFile.FOLDER);
     try {

@@ -23,7 +23,9 @@ import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceMonitor;
+import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.FileLock;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -208,17 +210,20 @@ public final class DrainCommands {
    * Applies the request directly to the state files, which an unresponsive daemon reads soon. If no
    * daemon is running, this also sets the Serf tags.
    */
+  @SuppressWarnings("try") // The body does not reference the lock.
   private Outcome applyToFiles(DrainRequest order, boolean hasSerf, boolean hasDaemon)
       throws IOException, InterruptedException {
-    ServiceTags present = new ServiceTags(hasSerf ? client.stats().tags() : Map.of());
-    try {
+    boolean maySetTags = hasSerf && !hasDaemon;
+    // A daemon that starts from now on waits for this lock, so only one process owns the tags.
+    try (FileLock held = maySetTags ? LocalTags.lock(confDir, invocation::warn) : null) {
+      ServiceTags present = new ServiceTags(hasSerf ? client.stats().tags() : Map.of());
       Outcome outcome =
           order.applyToFiles(
               Factories.store(invocation::warn),
               confDir,
               invocation.settings().value(SettingsTable.SERVICES),
               present,
-              hasSerf && !hasDaemon ? client : null);
+              maySetTags && !hasDaemon() ? client : null);
       if (!outcome.unsaved().isEmpty()) {
         // Fail, because an unsaved change would be lost when this process exits.
         throw new FailedException(outcome.unsaved());
