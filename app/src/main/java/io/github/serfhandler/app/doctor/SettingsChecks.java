@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Origin;
@@ -186,7 +187,8 @@ final class SettingsChecks {
   /** Reports what any local user can do through the API if it requires no token. */
   private static void openApi(Settings settings, Findings found) {
     if (settings.get(SettingsTable.API_LISTEN).isEmpty()
-        || settings.get(SettingsTable.API_TOKEN).isPresent()) {
+        || settings.get(SettingsTable.API_TOKEN).isPresent()
+        || DaemonlessNode.isRecognised(settings)) {
       return;
     }
     String readable =

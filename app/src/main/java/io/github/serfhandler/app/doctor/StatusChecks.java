@@ -14,6 +14,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Path;
@@ -149,7 +150,7 @@ final class StatusChecks {
         switch (problem.severity()) {
           case CRITICAL -> isOwn ? Result.FAIL : Result.WARN;
           case WARNING -> Result.WARN;
-          case NOTE -> Result.OK;
+          case NOTE -> problem.code() == ProblemCode.STATUS_INCOMPLETE ? Result.SKIP : Result.OK;
         };
     String remedy = problem.isNote() ? "" : problem.remedy();
     found.add(new Check(result, problem.kind().word(), finding, remedy, problem.code().word()));

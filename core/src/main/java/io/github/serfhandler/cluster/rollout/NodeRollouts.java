@@ -654,7 +654,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
                 !one.getKey().product().equals(failed.product())
                     || !one.getValue().participant.isStagedWith(first));
     boolean isFault = set.size() == 1 && !first.fault().isEmpty();
-    String remedy = "if it may stop on all nodes, add --accept=%s:stopped".formatted(service);
+    String remedy = "if you intend it to go down, add --accept=%s:stopped".formatted(service);
     boolean pauses = set.size() > 1 && !isPaused;
     try {
       if (pauses) {

@@ -32,7 +32,7 @@ record RecentChange(Key key, long version, long time, long previous, Type type, 
     String name = key.product() + " " + key.name();
     String command = "run on a node of " + key.product() + ": serf-handler config rollback " + name;
     return switch (type) {
-      case STAGED -> "to abort its rolling update, " + command;
+      case STAGED -> "to abort its rolling update, if that is still running, " + command;
       case FROM_SOURCE ->
           "revert the change in its configuration source, such as git or etcd, which would overwrite a rollback";
       case ROLLBACK ->

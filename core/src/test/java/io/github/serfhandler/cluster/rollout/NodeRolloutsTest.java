@@ -62,7 +62,7 @@ class NodeRolloutsTest {
   private static final Window OTHERS = new Window(Window.FIRST, "00", "00");
 
   private static final String REMEDY =
-      "; if it may stop on all nodes, add --accept=shop/web:stopped";
+      "; if you intend it to go down, add --accept=shop/web:stopped";
 
   @TempDir Path folder;
 

@@ -73,7 +73,7 @@ public final class ClusterStatusCommand {
   private static final Problem NO_HANDLER =
       Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler is not running on any node")
           .because("health checks, file updates and configuration changes have stopped")
-          .fix("start it on each node: systemctl enable --now serf-handler");
+          .fix("unless a node uses cron, run: systemctl enable --now serf-handler");
 
   private static final Problem NO_AGENT =
       Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond");

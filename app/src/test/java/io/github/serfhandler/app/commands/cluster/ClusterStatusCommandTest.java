@@ -42,7 +42,7 @@ class ClusterStatusCommandTest {
               """
               warning   serf-handler is not running on any node
                         health checks, file updates and configuration changes have stopped
-                        start it on each node: systemctl enable --now serf-handler
+                        unless a node uses cron, run: systemctl enable --now serf-handler
               """);
       assertThat(
               problems(Run.of("status", cluster.option(), "--conf-dir=" + conf, "--format=json")))
