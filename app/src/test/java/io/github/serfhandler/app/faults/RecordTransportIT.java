@@ -6,6 +6,7 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
 import io.github.serfhandler.json.JsonObject;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -189,12 +189,19 @@ class RecordTransportIT {
       assertThat(node.folder().resolve("serf.log"))
           .content()
           .doesNotContain("Decrypt packet failed");
-      try (Stream<Path> files = Files.walk(node.conf().folder())) {
-        for (Path file : files.filter(path -> path.toString().endsWith(".json")).toList()) {
-          assertThat(file).content(StandardCharsets.ISO_8859_1).doesNotContain(OLD_KEY, NEW_KEY);
-        }
-      }
+      assertHasNoKey(node.conf().folder().toFile());
     }
     report(trial);
+  }
+
+  /** {@link Files#walk} would fail if the daemon renames a temporary file meanwhile. */
+  private static void assertHasNoKey(File directory) {
+    for (File file : directory.listFiles()) {
+      if (file.isDirectory()) {
+        assertHasNoKey(file);
+      } else if (file.getName().endsWith(".json")) {
+        assertThat(file).content(StandardCharsets.ISO_8859_1).doesNotContain(OLD_KEY, NEW_KEY);
+      }
+    }
   }
 }
