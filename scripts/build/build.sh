@@ -6,6 +6,8 @@
 . "$home/scripts/build/partial-build.sh"
 # "./test CLASS" sets this to false, with which Maven compiles only the changed sources.
 compiles_all=true
+# Tests that do not use the launcher set this to false.
+makes_archive=true
 # Whether a build of the same sources is out of date if it names another commit. The comparison runs git.
 compares_commit=false
 # What the command needs after the build, so that a missing program is reported first.
@@ -65,10 +67,7 @@ build() {
   fi
   mv "$stamp.new" "$stamp"
   exec 9>&-
-  # Optional: without the archive starts are slower.
-  if [ "$compiles_all" = true ] && find_java jre; then
-    "$home/scripts/runtime/make-archive" "$target" "$java_home" "$java_version" "$java_build" >/dev/null 2>&1 </dev/null || :
-  fi
+  [ "$makes_archive" = false ] || make_archive
   if [ "$(id -u)" = 0 ]; then
     # So that the owner of the checkout can build again.
     chown -R --reference="$home" "$home"/*/target
@@ -76,10 +75,16 @@ build() {
   say "built in $(($(date +%s) - started)) s"
 }
 
+# Optional: without the archive starts are slower.
+make_archive() {
+  find_java jre || return 0
+  "$home/scripts/runtime/make-archive" "$target" "$java_home" "$java_version" "$java_build" >/dev/null 2>&1 </dev/null || :
+}
+
 # Prints a file if the last build is out of date.
 newer_sources() {
   if [ "$compiles_all" = true ] && built_partially "$stamp" built; then echo "$stamp"; fi
-  if { [ "$compares_commit" = true ] || [ "$compiles_all" = false ]; } && names_another_commit; then echo "$stamp"; fi
+  if [ "$compares_commit" = true ] && names_another_commit; then echo "$stamp"; fi
   # The jar includes the manual, but an ordinary start need not wait for a changed page.
   [ "$compares_commit" = false ] || find "$home/docs" -newer "$stamp" -print -quit 2>/dev/null || :
   find "$home/pom.xml" "$home"/*/pom.xml "$home/client/src/main" "$home/core/src/main" "$home/app/src/main" \

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -112,7 +111,6 @@ class DrainIT {
   }
 
   @Test
-  @Tag("smoke")
   void endsWhenNoNodeUsesTheServiceAnyMore() {
     for (int i = 0; i < 2; i++) { // Draining a second time changes nothing.
       Run drained = run(nodes.get(0), "drain", "shop/web:80", "--wait");

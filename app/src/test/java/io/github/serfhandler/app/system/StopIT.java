@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -79,7 +78,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("smoke")
   void allElseGoesOnWhileAScriptRuns() throws Exception {
     Path go = temp.resolve("go");
     Path out = temp.resolve("out");
