@@ -141,7 +141,8 @@ public final class PackagedProgram {
 
   /** Kills the process and its children, and waits until none of them can write a file. */
   void close() {
-    List<ProcessHandle> children = process.descendants().toList();
+    // After an exit, descendants() lists those of whichever process has the same ID by now.
+    List<ProcessHandle> children = process.isAlive() ? process.descendants().toList() : List.of();
     process.destroyForcibly();
     children.forEach(ProcessHandle::destroyForcibly);
     int ignored = status();
