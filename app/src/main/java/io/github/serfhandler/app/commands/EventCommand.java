@@ -198,7 +198,8 @@ final class EventCommand implements Command.Work {
               .handlersFor(node.self().roles())
               .stream()
               .anyMatch(ConsumerHandler.class::isInstance);
-      return new DaemonlessNode(settings, System.currentTimeMillis()).respond(writesFiles);
+      return new DaemonlessNode(settings, System.currentTimeMillis())
+          .respond(writesFiles, node::store);
     } catch (SettingsException e) {
       return List.of(DaemonlessNode.cannotRun(String.valueOf(e.getMessage())));
     }

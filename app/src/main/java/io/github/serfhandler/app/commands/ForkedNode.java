@@ -146,7 +146,7 @@ final class ForkedNode implements LocalNode {
     }
   }
 
-  private synchronized ConfigStore store() {
+  synchronized ConfigStore store() {
     if (store == null) {
       store = ConfigStoreSettings.open(settings, new Notices());
     }

@@ -27,6 +27,7 @@ import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.cluster.status.ProblemAssembly;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.cluster.status.StatusQuery;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.discovery.GuardStateFile;
@@ -47,6 +48,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -94,15 +96,18 @@ public record ClusterReport(
    */
   public static ClusterReport read(
       Settings settings,
+      Supplier<ConfigStore> configuration,
       AgentClient agent,
       boolean isDaemonRunning,
       Optional<Duration> maxCheckAge) {
-    return read(settings, agent, isDaemonRunning, maxCheckAge, UnaryOperator.identity());
+    return read(
+        settings, configuration, agent, isDaemonRunning, maxCheckAge, UnaryOperator.identity());
   }
 
   /** Builds a report, sending the queries through the reader that {@code pacing} returns. */
   public static ClusterReport read(
       Settings settings,
+      Supplier<ConfigStore> configuration,
       AgentClient agent,
       boolean isDaemonRunning,
       Optional<Duration> maxCheckAge,
@@ -139,12 +144,6 @@ public record ClusterReport(
       }
       // On a node without the daemon, the lock belongs to render or watch, which do not respond.
       ClusterStatus status = query.ask(isDaemonRunning && !isDaemonless, now);
-      if (isDaemonless
-          && !status.answers().containsKey(self)
-          && !query.eventNodes().contains(self)
-          && new DaemonlessNode(settings, now).expectsResponse()) {
-        query.awaitLocalEvent();
-      }
       List<Problem> ofEvent = query.eventProblems();
       Set<String> responding = new HashSet<>(query.eventNodes());
       responding.addAll(status.answers().keySet());
@@ -169,7 +168,7 @@ public record ClusterReport(
         own.addAll(endedRetentions(settings, members));
       }
       if (isDaemonless && responding.add(self)) {
-        own.addAll(new DaemonlessNode(settings, now).withoutResponse());
+        own.addAll(new DaemonlessNode(settings, now).withoutResponse(configuration));
       }
       list.others("event", () -> ofEvent);
       list.foundElsewhere(status::found);

@@ -1,7 +1,6 @@
 package io.github.serfhandler.app.diagnostics;
 
 import io.github.serfhandler.app.control.AgentClient;
-import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
@@ -14,6 +13,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.status.ClusterStatus;
 import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -31,6 +31,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +51,8 @@ import java.util.stream.Stream;
  */
 public final class DaemonlessNode {
   private static final String STATUS_FILTER = "query:(" + NodeStatus.QUERY + ")?";
+  private static final long LATE_RUN_MILLIS = 8000;
+  private static final long POLL_MILLIS = 200;
   private static final long MINUTE = Duration.ofMinutes(1).toMillis();
   private static final long MAX_INTERVAL = Duration.ofHours(1).toMillis();
 
@@ -95,7 +98,7 @@ public final class DaemonlessNode {
    *
    * @param writesFiles whether one of the node's handlers updates the files
    */
-  public List<Problem> respond(boolean writesFiles) {
+  public List<Problem> respond(boolean writesFiles, Supplier<ConfigStore> configuration) {
     events.addRun(now);
     events.save();
     List<Problem> problems = new ArrayList<>();
@@ -105,7 +108,7 @@ public final class DaemonlessNode {
     problems.addAll(recordedProblems());
     if (writesFiles) {
       try (SerfClient client = Factories.client(settings)) {
-        problems.addAll(outdatedFiles(client, client.stats()));
+        problems.addAll(outdatedFiles(client, client.stats(), configuration));
       } catch (SerfException e) {
         problems.add(cannotRun(String.valueOf(e.getMessage())));
       }
@@ -116,33 +119,43 @@ public final class DaemonlessNode {
   /**
    * Returns the problems of the local node if {@code event} has not responded to the status query.
    */
-  List<Problem> withoutResponse() {
+  List<Problem> withoutResponse(Supplier<ConfigStore> configuration) {
     List<Problem> problems = recordedProblems();
     if (events.exists()) {
       try (SerfClient client = Factories.client(settings)) {
         AgentStats stats = client.stats();
-        if (mayReceive(stats, STATUS_FILTER)) {
+        if (mayReceive(stats, STATUS_FILTER) && !awaitRun()) {
           problems.add(
               Problem.warning(ProblemCode.RUN_MISSING, "serf-handler event does not respond")
                   .because(
                       "Serf no longer starts it, it fails at its start, or a slow handler blocks Serf's events")
                   .fix("check Serf's event_handlers and log" + ifRemoved(events)));
         } else if (Files.exists(settings.value(SettingsTable.CONF_DIR).resolve("services.json"))) {
-          problems.addAll(outdatedFiles(client, stats));
+          problems.addAll(outdatedFiles(client, stats, configuration));
         }
       }
     }
     return problems;
   }
 
-  /** Returns whether Serf should start {@code event} for the status query. */
-  boolean expectsResponse() {
-    if (!events.exists()) {
-      return false;
+  /**
+   * Returns whether {@code event} runs, although too late for the query. It watches the record,
+   * because another query would lengthen the queue of a slow node.
+   */
+  private boolean awaitRun() {
+    for (long waited = 0; waited < LATE_RUN_MILLIS; waited += POLL_MILLIS) {
+      List<Long> times = RunRecord.ofEvent(settings).times;
+      if (times.stream().anyMatch(time -> time >= now && time <= System.currentTimeMillis())) {
+        return true;
+      }
+      try {
+        Thread.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return false;
+      }
     }
-    try (SerfClient client = Factories.client(settings)) {
-      return mayReceive(client.stats(), STATUS_FILTER);
-    }
+    return false;
   }
 
   /** Returns the problem of an {@code event} command that cannot do its work. */
@@ -235,7 +248,8 @@ public final class DaemonlessNode {
         || filters.stream().anyMatch(one -> one.startsWith("*") || one.matches(pattern));
   }
 
-  private List<Problem> outdatedFiles(SerfClient client, AgentStats stats) {
+  private List<Problem> outdatedFiles(
+      SerfClient client, AgentStats stats, Supplier<ConfigStore> configuration) {
     if (!mayReceive(stats, "member-.*") || hadDaemon(settings)) {
       return List.of();
     }
@@ -247,13 +261,7 @@ public final class DaemonlessNode {
     List<String> outdated = new ArrayList<>();
     try {
       Snapshot snapshot =
-          Factories.discovery(
-                  settings,
-                  files,
-                  store,
-                  ConfigStoreSettings.open(settings, notice -> {}),
-                  null,
-                  warning -> {})
+          Factories.discovery(settings, files, store, configuration.get(), null, warning -> {})
               .preview(stats.agentName(), client.members());
       for (FileSpec file : files) {
         if (!FilePreview.of(file, snapshot, store).isCurrent()) {

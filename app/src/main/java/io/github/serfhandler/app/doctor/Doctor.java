@@ -88,7 +88,9 @@ public final class Doctor {
             .apply(Catalog.of(report.map(AgentChecks.Report::members).orElse(List.of())));
     run(
         "problems",
-        () -> status.problems(settings, report.map(agent -> agent.stats().agentName())));
+        () ->
+            status.problems(
+                settings, configuration, report.map(agent -> agent.stats().agentName())));
     report.ifPresent(
         agent -> {
           AgentChecks.cluster(agent, found);

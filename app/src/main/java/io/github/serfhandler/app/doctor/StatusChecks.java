@@ -9,6 +9,7 @@ import io.github.serfhandler.app.settings.DropIns;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.client.AgentStats;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
@@ -116,12 +117,14 @@ final class StatusChecks {
    *
    * @param self the name of this node; empty if its Serf agent does not respond
    */
-  void problems(Settings settings, Optional<String> self) {
+  void problems(Settings settings, ConfigStore configuration, Optional<String> self) {
     long pid = StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE);
     boolean isDaemon = isAlive.test(pid);
     List<Problem> problems = List.of();
     if (self.isPresent()) {
-      problems = ClusterReport.read(settings, daemon, isDaemon, Optional.empty()).problems();
+      problems =
+          ClusterReport.read(settings, () -> configuration, daemon, isDaemon, Optional.empty())
+              .problems();
     } else if (isDaemon && StartingAgent.pid(daemon, ProblemList.STATUS_FILE) == pid) {
       problems = read(ProblemList.STATUS_FILE).map(ProblemList::parse).orElse(List.of());
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -50,7 +51,12 @@ class ClusterReportTest {
       Settings settings =
           SettingsLoader.load(
               Map.of(), Map.of("--rpc-addr", agent.rpcAddr(), "--conf-dir", conf.toString()));
-      return ClusterReport.read(settings, new AgentClient(settings), true, Optional.empty());
+      return ClusterReport.read(
+          settings,
+          () -> ConfigStoreSettings.open(settings, notice -> {}),
+          new AgentClient(settings),
+          true,
+          Optional.empty());
     }
   }
 

@@ -3,8 +3,10 @@ package io.github.serfhandler.app.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -112,11 +114,11 @@ class DaemonlessNodeTest {
   void weeksWithoutEventsAreAProblemOnlyIfTheFilesDiffer() {
     assertThat(run("members").status()).isZero();
     ran(RunRecord.ofEvent(settings()), 0);
-    assertThat(at(50_000).respond(/* writesFiles= */ true)).isEmpty();
+    assertThat(at(50_000).respond(/* writesFiles= */ true, this::store)).isEmpty();
 
     agent.members(member("p/web:81"));
-    assertThat(at(50_000).respond(/* writesFiles= */ false)).isEmpty();
-    assertThat(at(50_000).respond(/* writesFiles= */ true))
+    assertThat(at(50_000).respond(/* writesFiles= */ false, this::store)).isEmpty();
+    assertThat(at(50_000).respond(/* writesFiles= */ true, this::store))
         .singleElement()
         .returns(ProblemCode.FILE_OUTDATED, Problem::code)
         .returns(false, Problem::isNote);
@@ -124,7 +126,7 @@ class DaemonlessNodeTest {
     RunRecord record = RunRecord.ofEvent(settings());
     record.setNewMetadata(true);
     record.save();
-    assertThat(at(50_000).respond(/* writesFiles= */ true))
+    assertThat(at(50_000).respond(/* writesFiles= */ true, this::store))
         .singleElement()
         .returns(true, Problem::isNote);
   }
@@ -153,5 +155,15 @@ class DaemonlessNodeTest {
     Files.delete(record.file);
     Files.createDirectory(record.file);
     assertThat(codesAt(0)).containsExactly(ProblemCode.RUN_MISSING);
+  }
+
+  @Test
+  void aRunThatMissesTheDeadlineOfTheQueryStillCounts() {
+    assertThat(at(11).respond(/* writesFiles= */ false, this::store)).isEmpty();
+    assertThat(at(10).withoutResponse(this::store)).isEmpty();
+  }
+
+  private ConfigStore store() {
+    return ConfigStoreSettings.open(settings(), notice -> {});
   }
 }

@@ -23,6 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code status} with real Serf agents that start {@code event}. */
 @Timeout(600)
 class WithoutDaemonStatusIT {
+  /** With all events, or the query timeout of the profile lan, a busy machine would fall behind. */
+  private static final String EVENTS =
+      "member-join,member-update,user:deploy,user:other,query:node_status,query:config_status";
+
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
@@ -36,7 +40,7 @@ class WithoutDaemonStatusIT {
         serf.start(
             SerfOptions.named(name)
                 .withTag("products", "p")
-                .withProfile("lan")
+                .withProfile("wan")
                 .withEventHandler(handler));
     String settings =
         "{rpc.addr: '%s', conf_dir: %s, handlers.scripts: ['user:deploy=grep good']}"
@@ -79,8 +83,8 @@ class WithoutDaemonStatusIT {
 
   @Test
   void bothKindsOfNodeSeeTheProblemsOfEvent() throws IOException {
-    SerfNode a = start("a", "*");
-    SerfNode b = serf.start(SerfOptions.named("b").withProfile("lan").withTag("products", "p"));
+    SerfNode a = start("a", EVENTS);
+    SerfNode b = serf.start(SerfOptions.named("b").withProfile("wan").withTag("products", "p"));
     b.join(a);
     PackagedProgram unused =
         programs.start(command("agent", b, "--products=p")).awaitErr("updated services.json");
@@ -106,12 +110,15 @@ class WithoutDaemonStatusIT {
 
   @Test
   void eventDoesNotHideADaemon() throws IOException {
-    SerfNode a = start("a", "*");
+    SerfNode a = start("a", EVENTS);
     PackagedProgram daemon =
         programs.start(command("agent", a, "--products=p")).awaitErr("handled twice");
     awaitProblems(a, "events_handled_twice [a]");
 
+    a.kill(); // Otherwise Serf may or may not crash when its client is killed during a script.
     assertThat(daemon.signal("KILL").status()).isNotZero();
+    a.restart();
+    a.setTag("svc", "p/web");
     assertThat(Run.of(command("members", a, "--products=p")).status()).isZero();
     awaitProblems(a, "daemon_unavailable [a]");
 

@@ -46,8 +46,6 @@ public final class StatusQuery {
   /** Serf coalesces member events for up to 3 s before it starts a handler. */
   private static final Duration MEMBER_EVENT_DELAY = Duration.ofMillis(3500);
 
-  private static final Duration LOCAL_EVENT_TIMEOUT = Duration.ofSeconds(8);
-
   /** Limits the gossip and the delay when the requests to many services fail. */
   static final int MAX_SUSPECT_QUERIES = 4;
 
@@ -90,14 +88,6 @@ public final class StatusQuery {
   public void expectEventAnywhere() {
     mayRunEvent.addAll(names(MemberStatus.ALIVE));
     mayRunEvent.removeAll(asked);
-  }
-
-  /** Queries this node again, for longer, because {@code event} starts slowly on a busy machine. */
-  public void awaitLocalEvent() {
-    add(
-        nodes.only(
-            Queries.STATUS.request("").timeout(LOCAL_EVENT_TIMEOUT).end(QueryEnd.ANSWERS),
-            List.of(snapshot.self())));
   }
 
   /** Returns the nodes on which {@code event} has responded. */

@@ -173,7 +173,12 @@ public final class ClusterStatusCommand {
     try {
       ClusterReport report =
           ClusterReport.read(
-              invocation.settings(), agent, agent.isRunning(), proof, progress::reader);
+              invocation.settings(),
+              invocation::configStore,
+              agent,
+              agent.isRunning(),
+              proof,
+              progress::reader);
       if (report.problems().stream().anyMatch(one -> one.code() == ProblemCode.GOSSIP_OVERLOADED)) {
         // Back off as if nodes were silent.
         progress.queried(report.nodes(), /* isComplete= */ false);

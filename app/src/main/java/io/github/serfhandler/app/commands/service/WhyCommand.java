@@ -269,7 +269,8 @@ public final class WhyCommand {
     if (reported == null) {
       reported =
           agent.isRunning()
-              ? ClusterReport.read(settings, agent, true, Optional.empty()).problems()
+              ? ClusterReport.read(settings, invocation::configStore, agent, true, Optional.empty())
+                  .problems()
               : List.of();
     }
     return reported;
