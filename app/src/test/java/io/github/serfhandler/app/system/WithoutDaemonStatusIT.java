@@ -23,10 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code status} with real Serf agents that start {@code event}. */
 @Timeout(600)
 class WithoutDaemonStatusIT {
-  /** With all events, or the query timeout of the profile lan, a busy machine would fall behind. */
-  private static final String EVENTS =
-      "member-join,member-update,user:deploy,user:other,query:node_status,query:config_status";
-
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
@@ -40,7 +36,7 @@ class WithoutDaemonStatusIT {
         serf.start(
             SerfOptions.named(name)
                 .withTag("products", "p")
-                .withProfile("wan")
+                .withProfile("wan") // Its queries wait long enough for a busy machine.
                 .withEventHandler(handler));
     String settings =
         "{rpc.addr: '%s', conf_dir: %s, handlers.scripts: ['user:deploy=grep good']}"
@@ -83,7 +79,7 @@ class WithoutDaemonStatusIT {
 
   @Test
   void bothKindsOfNodeSeeTheProblemsOfEvent() throws IOException {
-    SerfNode a = start("a", EVENTS);
+    SerfNode a = start("a", "*");
     SerfNode b = serf.start(SerfOptions.named("b").withProfile("wan").withTag("products", "p"));
     b.join(a);
     PackagedProgram unused =
@@ -110,7 +106,7 @@ class WithoutDaemonStatusIT {
 
   @Test
   void eventDoesNotHideADaemon() throws IOException {
-    SerfNode a = start("a", EVENTS);
+    SerfNode a = start("a", "*");
     PackagedProgram daemon =
         programs.start(command("agent", a, "--products=p")).awaitErr("handled twice");
     awaitProblems(a, "events_handled_twice [a]");
