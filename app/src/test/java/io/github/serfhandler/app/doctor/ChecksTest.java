@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.Findings.Check;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -532,7 +533,10 @@ class ChecksTest {
   }
 
   private static void problems(StatusChecks checks) {
-    checks.problems(Settings.defaults(), Optional.empty());
+    checks.problems(
+        Settings.defaults(),
+        ConfigStoreSettings.open(Settings.defaults(), notice -> {}),
+        Optional.empty());
   }
 
   @Test
