@@ -178,6 +178,7 @@ public final class MembershipPoller {
   /** Polls the Serf agent and returns whether the members have changed. */
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   private boolean pollMembers(long begin) {
+    String formerName = known == null ? "" : known.agentName();
     boolean due = hinted || begin - nextRead >= 0;
     if (!due || known == null) {
       AgentStats now = stats.get();
@@ -189,14 +190,19 @@ public final class MembershipPoller {
     hinted = false;
     Catalog now = catalog.update(members.get());
     long end = nanoTime.getAsLong();
+    boolean changed = now != catalog;
+    if (changed) {
+      // The agent may have restarted under another name so quickly that no request has failed.
+      AgentStats latest = stats.get();
+      known = latest.agentName().equals(known.agentName()) ? known : latest;
+    }
     nextRead =
         end
             + (mayAwaitHints(known.agentName(), now)
                 ? settings.membersMax().toNanos()
                 : reads.intervalAfter(end - begin));
-    boolean changed = now != catalog;
     catalog = now;
-    return changed;
+    return changed || !known.agentName().equals(formerName);
   }
 
   /** Serf's events are a second late, which delays no service that has a record. */

@@ -174,6 +174,16 @@ class MembershipPollerTest {
   }
 
   @Test
+  void followsAnAgentThatIsRenamedBetweenTwoPolls() {
+    follower = follower(MIN, new JsonRenderer());
+    clock.advance(follower.step());
+    agent.name = "node2";
+    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 80));
+    follower.step();
+    assertThat(events.read).extracting(Snapshot::self).containsExactly("node1", "node2");
+  }
+
+  @Test
   void yieldsWhileCpuTimeIsShortButAppliesDirectChangesAtOnce() {
     Member[] members = new Member[100];
     Arrays.setAll(members, i -> i == 0 ? SELF : web("web" + i, MemberStatus.ALIVE, 80));

@@ -27,6 +27,7 @@ final class ScriptedAgent {
   private boolean membersFail;
   private boolean closed;
   int readings;
+  String name = "node1";
 
   /** Creates an agent that advances {@code clock} by the cost of each read of the member list. */
   ScriptedAgent(ManualClock clock) {
@@ -86,7 +87,7 @@ final class ScriptedAgent {
     return new AgentStats(
         Map.of(
             "agent",
-            Map.of("name", "node1"),
+            Map.of("name", name),
             "serf",
             Map.of("members", size + "", "member_time", memberTime + "")));
   }

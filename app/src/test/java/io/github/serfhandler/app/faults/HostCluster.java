@@ -215,7 +215,7 @@ final class HostCluster implements AutoCloseable {
   /** Returns the last lines of the logs of serf-handler and Serf, for failure messages. */
   String logs() {
     StringBuilder logs = new StringBuilder();
-    for (Host host : hosts()) {
+    for (Host host : machines) {
       logs.append(tail(host.name(), host.agent().log()));
       logs.append(tail("Serf on " + host.name(), host.serf().log()));
     }
