@@ -462,7 +462,7 @@ public final class ConfigSync
     Set<String> readBefore = index.products();
     ConfigIndex.Refreshed refreshed = index.refresh(replica.shared());
     for (ConfigIndex.Change change : refreshed.changes()) {
-      apply(change, !readBefore.contains(change.key().product()), now);
+      handle(() -> apply(change, !readBefore.contains(change.key().product()), now));
     }
     refreshed.rewritten().forEach(this::rewritten);
     Set<String> found = Set.copyOf(refreshed.problems());

@@ -41,8 +41,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -144,7 +146,6 @@ class ConfigSyncTest {
   void handlesAllMessagesOfAFullQueue() throws Exception {
     Update first = PeerNode.update("first", 1, 1);
     Update last = PeerNode.update("last", 1, 1);
-    assertThat(replica.store().applyAll(List.of(first, last), "test")).hasSize(2);
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch full = new CountDownLatch(1);
     CountDownLatch done = new CountDownLatch(1);
@@ -164,13 +165,13 @@ class ConfigSyncTest {
             }
           }
         });
-    sync.changed(first.key(), first.version());
+    store(first);
     // By this point the replica has also notified ConfigSync, which occupies one queue slot.
     busy.await();
     for (int i = 0; i < MAX_QUEUE - 2; i++) {
       sync.digestReceived(INVALID_DIGEST);
     }
-    sync.changed(last.key(), last.version());
+    store(last);
     full.countDown();
     await().until(() -> done.getCount() == 0);
   }
@@ -222,39 +223,36 @@ class ConfigSyncTest {
 
   @Test
   void sendsWhatIsDueWhileChangesKeepComing() throws Exception {
-    Update first = PeerNode.update("first", 1, 1);
-    Update next = PeerNode.update("next", 1, 1);
-    Update last = PeerNode.update("last", 1, 1);
-    assertThat(replica.store().applyAll(List.of(first, next, last), "test")).hasSize(3);
-    CountDownLatch busy = new CountDownLatch(1);
-    CountDownLatch queued = new CountDownLatch(1);
-    CountDownLatch done = new CountDownLatch(1);
+    CompletableFuture<Boolean> hasSent = new CompletableFuture<>();
     replica.addListener(
         new Replica.Listener() {
+          private int changes;
+
           @Override
           public void changed(Key key, Version version) {
-            try {
-              if (key.equals(first.key())) {
-                busy.countDown();
-                queued.await();
-              } else if (key.equals(next.key())) {
-                now.addAndGet(Duration.ofSeconds(4).toNanos());
-              } else {
-                agent.awaitRequest("event", 1); // The wait fails after a timeout.
-                done.countDown();
-              }
-            } catch (InterruptedException e) {
-              throw new AssertionError(e);
+            if (++changes == 3) { // The first changes may come from the index instead of the queue.
+              sync.send(key);
+            }
+            if (changes == 20) {
+              hasSent.complete(agent.requests("event").toString().contains("config_updated"));
+            } else {
+              now.addAndGet(changes < 3 ? 0 : Duration.ofSeconds(1).toNanos());
+              store(PeerNode.update("key" + changes, 1, 1));
             }
           }
         });
-    sync.changed(first.key(), first.version());
-    busy.await();
-    sync.send(first.key());
-    sync.changed(next.key(), next.version());
-    sync.changed(last.key(), last.version());
-    queued.countDown();
-    await().until(() -> done.getCount() == 0);
+    store(PeerNode.update("first", 1, 1));
+    assertThat(hasSent.get(2, TimeUnit.MINUTES)).isTrue();
+  }
+
+  /** Stores and reports an update. The index may notice the file first, so add listeners before. */
+  private void store(Update update) {
+    try {
+      assertThat(replica.store().apply(update, "test").changed()).isTrue();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+    sync.changed(update.key(), update.version());
   }
 
   @Test
@@ -280,7 +278,6 @@ class ConfigSyncTest {
   void continuesAfterAMessageThatFails() throws Exception {
     Update bad = PeerNode.update("bad", 1, 1);
     Update good = PeerNode.update("good", 1, 1);
-    assertThat(replica.store().applyAll(List.of(bad, good), "test")).hasSize(2);
     BlockingQueue<Key> changed = new LinkedBlockingQueue<>();
     replica.addListener(
         new Replica.Listener() {
@@ -292,9 +289,10 @@ class ConfigSyncTest {
             }
           }
         });
-    sync.changed(bad.key(), bad.version());
-    sync.changed(good.key(), good.version());
-    assertThat(List.of(changed.take(), changed.take())).containsExactly(bad.key(), good.key());
+    store(bad);
+    assertThat(changed.take()).isEqualTo(bad.key());
+    store(good);
+    assertThat(changed.take()).isEqualTo(good.key());
     assertThat(log.visibleLines())
         .singleElement()
         .asString()
@@ -305,7 +303,6 @@ class ConfigSyncTest {
   @Test
   void dropsDigestsThatNeedTooMuchMemory() throws Exception {
     Update first = PeerNode.update("first", 1, 1);
-    assertThat(replica.store().applyAll(List.of(first), "test")).hasSize(1);
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch sent = new CountDownLatch(1);
     replica.addListener(
@@ -320,7 +317,7 @@ class ConfigSyncTest {
             }
           }
         });
-    sync.changed(first.key(), first.version());
+    store(first);
     busy.await();
     List<WeakReference<byte[]>> digests = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
