@@ -113,12 +113,10 @@ public record ClusterReport(
       Optional<Duration> maxCheckAge,
       UnaryOperator<SerfReader> pacing) {
     Clock clock = Clock.systemUTC();
-    ProblemList list = new ProblemList(clock);
     List<Problem> saved =
         isDaemonRunning
             ? agent.status(ProblemList.STATUS_FILE, List.of(), ProblemList::parse)
             : List.of();
-    list.restore(saved);
     KnownNodes before = knownNodes(settings);
     try (SerfReader client = pacing.apply(RelayClient.reader(settings))) {
       String self = client.agentName();
@@ -161,14 +159,17 @@ public record ClusterReport(
           assembly.assemble(routed, latest, reasons.join(), status, uses, reach, now);
       List<Problem> derived = found.stream().filter(one -> one.nodes().contains(self)).toList();
       own.removeIf(one -> one.kind() == Kind.REACH || hasText(derived, one));
-      if (!isDaemonRunning && before.self().equals(self)) {
-        list.others("stopped", () -> List.of(ClusterStatus.silent(List.of(self))));
-      }
       if (!isDaemonRunning) {
         own.addAll(endedRetentions(settings, members));
       }
       if (isDaemonless && responding.add(self)) {
         own.addAll(new DaemonlessNode(settings, now).withoutResponse(configuration));
+      }
+      // Created after the queries, so that it does not take the problems for new ones.
+      ProblemList list = new ProblemList(clock);
+      list.restore(saved);
+      if (!isDaemonRunning && before.self().equals(self)) {
+        list.others("stopped", () -> List.of(ClusterStatus.silent(List.of(self))));
       }
       list.others("event", () -> ofEvent);
       list.foundElsewhere(status::found);
