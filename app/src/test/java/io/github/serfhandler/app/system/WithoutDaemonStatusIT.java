@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.system;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
@@ -8,10 +9,13 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,22 +81,34 @@ class WithoutDaemonStatusIT {
         });
   }
 
+  private static String get(URI address) throws IOException {
+    try (InputStream in = address.toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
   @Test
   void bothKindsOfNodeSeeTheProblemsOfEvent() throws IOException {
     SerfNode a = start("a", "*");
     SerfNode b = serf.start(SerfOptions.named("b").withProfile("wan").withTag("products", "p"));
     b.join(a);
+    int port = FreePort.find();
     PackagedProgram unused =
-        programs.start(command("agent", b, "--products=p")).awaitErr("updated services.json");
+        programs
+            .start(command("agent", b, "--api-listen=127.0.0.1:" + port))
+            .awaitErr("updated services.json");
+    URI dashboard = URI.create("http://127.0.0.1:" + port + "/ui/data/overview");
 
     a.event("deploy", "bad");
     a.event("other", "");
     awaitProblems(a, "run_failed [a]");
     awaitProblems(b, "run_failed [a]");
+    Waiting.until("the problem", () -> assertThat(get(dashboard)).contains("deploy failed"));
 
     a.event("deploy", "good");
     awaitProblems(a);
     awaitProblems(b);
+    Waiting.until("no problem", () -> assertThat(get(dashboard)).doesNotContain("deploy failed"));
 
     Files.delete(temp.resolve("a.yml"));
     awaitProblems(a, "run_missing [a]");

@@ -36,14 +36,15 @@ import java.util.function.Predicate;
  * @param failed the members that the local node saw as failed at that time
  * @param ports the result of probing the Serf port of nodes that the local node cannot see, by node
  *     name
- * @param suspects the responses to the {@link #suspectQueries}
+ * @param additional the responses to the {@link #suspectQueries}, and the problems of nodes that
+ *     run {@code event}
  */
 public record ClusterStatus(
     Map<String, NodeStatus> answers,
     Set<String> asked,
     Set<String> failed,
     Map<String, Port> ports,
-    List<Problem> suspects) {
+    List<Problem> additional) {
   /**
    * The number of nodes that a {@link SuspectQuery} asks. Their names always fit into its filter.
    */
@@ -58,7 +59,7 @@ public record ClusterStatus(
     asked = Set.copyOf(asked);
     failed = Set.copyOf(failed);
     ports = Map.copyOf(ports);
-    suspects = List.copyOf(suspects);
+    additional = List.copyOf(additional);
   }
 
   public ClusterStatus(
@@ -117,7 +118,14 @@ public record ClusterStatus(
     }
     Set<String> others = new TreeSet<>(asked);
     others.remove(node);
-    return new ClusterStatus(answers, others, failed, ports, suspects);
+    return new ClusterStatus(answers, others, failed, ports, additional);
+  }
+
+  /** Returns a copy with more problems. */
+  ClusterStatus with(List<Problem> problems) {
+    List<Problem> all = new ArrayList<>(additional);
+    all.addAll(problems);
+    return new ClusterStatus(answers, asked, failed, ports, all);
   }
 
   /**
@@ -274,7 +282,7 @@ public record ClusterStatus(
    *     ignored
    */
   public List<Problem> problems(Snapshot snapshot) {
-    List<Problem> problems = new ArrayList<>(suspects);
+    List<Problem> problems = new ArrayList<>(additional);
     addSilent(snapshot, problems);
     different()
         .forEach(

@@ -96,11 +96,10 @@ public final class StatusQuery {
   }
 
   /**
-   * Returns the problems that {@code event} has reported, and a note about the silent nodes that
-   * may run it. Nodes with outdated files are queried again, because a member event may be
-   * imminent.
+   * Returns the problems that {@code event} has reported. Nodes with outdated files are queried
+   * again, because a member event may be imminent.
    */
-  public List<Problem> eventProblems() {
+  private List<Problem> reportedByEvent(QueryEnd end) {
     List<String> outdated = new ArrayList<>();
     eventAnswers.forEach(
         (node, status) -> {
@@ -112,13 +111,19 @@ public final class StatusQuery {
     if (!outdated.isEmpty()) {
       try {
         Thread.sleep(MEMBER_EVENT_DELAY.toMillis());
-        add(nodes.only(Queries.STATUS.request("").end(QueryEnd.ANSWERS), outdated));
+        add(nodes.only(Queries.STATUS.request("").end(end), outdated));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
     }
     List<Problem> problems = new ArrayList<>();
     eventAnswers.forEach((node, status) -> problems.addAll(status.problemsOn(node)));
+    return problems;
+  }
+
+  /** Returns the problems of {@code event}, and a note about the silent nodes that may run it. */
+  public List<Problem> eventProblems() {
+    List<Problem> problems = reportedByEvent(QueryEnd.ANSWERS);
     Set<String> silent = new TreeSet<>(mayRunEvent);
     silent.removeIf(
         name ->
@@ -174,10 +179,14 @@ public final class StatusQuery {
    * @param isIntroduction whether to tell the other nodes that serf-handler has started here
    */
   ClusterStatus askAsDaemon(boolean isIntroduction, long now) {
-    return ask(
-        Queries.STATUS.request(isIntroduction ? snapshot.self() : "").end(QueryEnd.TIMEOUT),
-        Set.copyOf(asked),
-        now);
+    ClusterStatus status =
+        ask(
+            Queries.STATUS.request(isIntroduction ? snapshot.self() : "").end(QueryEnd.TIMEOUT),
+            Set.copyOf(asked),
+            now);
+    // A command would take a saved problem of this node for a current one.
+    eventAnswers.remove(snapshot.self());
+    return status.with(reportedByEvent(QueryEnd.TIMEOUT));
   }
 
   /**
@@ -267,8 +276,7 @@ public final class StatusQuery {
               .because("skipped: " + Names.of(skipped))
               .fix("run on their nodes: serf-handler history"));
     }
-    return new ClusterStatus(
-        status.answers(), status.asked(), status.failed(), status.ports(), suspects);
+    return status.with(suspects);
   }
 
   /** Returns those probed nodes whose Serf agent runs, but rejects the key of this node. */
