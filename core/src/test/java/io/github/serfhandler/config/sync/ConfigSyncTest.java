@@ -340,15 +340,15 @@ class ConfigSyncTest {
    */
   @Test
   void reportsAChangeOnceItsFileIsWritten() throws Exception {
-    replica.keep("other");
-    awaitProduct("other");
-    Update update = PeerNode.update("first", 1, 1);
-    Update other = Update.of(new Key("other", "key"), 1, JsonObject.EMPTY);
-    assertThat(replica.store().applyAll(List.of(update, other), "test")).hasSize(2);
-    Path product = confDir.resolve("shop");
+    Update update = Update.of(new Key("unwatched", "first"), 1, JsonObject.EMPTY);
+    Update other = PeerNode.update("other", 1, 1);
+    assertThat(replica.store().apply(update, "test").changed()).isTrue();
+    Path product = confDir.resolve("unwatched");
     Files.delete(product.resolve("first.json"));
     Files.delete(product);
     Files.createFile(product); // A regular file in place of the directory makes the write fail.
+    replica.keep("unwatched");
+    awaitProduct("unwatched");
     BlockingQueue<Key> changed = new LinkedBlockingQueue<>();
     replica.addListener(
         new Replica.Listener() {
@@ -358,7 +358,7 @@ class ConfigSyncTest {
           }
         });
     sync.changed(update.key(), update.version());
-    sync.changed(other.key(), other.version());
+    store(other);
     assertThat(changed.take()).isEqualTo(other.key());
     Files.delete(product);
     Files.createDirectory(product);
