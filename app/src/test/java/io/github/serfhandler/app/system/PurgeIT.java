@@ -100,9 +100,30 @@ class PurgeIT {
   }
 
   @Test
-  void erasesADeletedPairFromEventHandlersFormerSubscribersAndReplays() throws Exception {
+  void namesAMemberThatSeemsToRunOnlySerf() {
     ConfigCluster cluster = cluster();
     SerfNode a = cluster.start("a").get(0);
+    serf.start(SerfOptions.named("plain").withProfile("local")).join(a);
+    ConfigCluster.publish(a, ConfigCluster.update("db", 1, SECRET));
+    Waiting.until("the value", () -> assertThat(copies()).isNotEmpty());
+    Waiting.until(
+        "the survey",
+        () ->
+            assertThat(cluster.conf(a).file(".serf-handler/nodes.json"))
+                .content()
+                .containsPattern("silent_until\":[1-9]"));
+
+    Run purge = cluster.config(a, "delete p db --purge --wait");
+    assertThat(purge.status()).isZero();
+    assertThat(purge.err()).contains("the erasure was not checked on plain");
+  }
+
+  @Test
+  void erasesADeletedPairFromEventHandlersFormerSubscribersAndReplays() throws Exception {
+    ConfigCluster cluster = cluster();
+    // The queries of this profile wait long enough for a process per event on a busy machine.
+    SerfNode a = serf.start(SerfOptions.named("a").withProfile("wan").withTag("products", "p"));
+    cluster.handle(a).awaitEvents(a);
     Path script = Files.writeString(temp.resolve("handler"), "");
     SerfNode e =
         serf.start(

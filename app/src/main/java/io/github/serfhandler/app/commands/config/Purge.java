@@ -33,6 +33,7 @@ import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -168,6 +169,9 @@ final class Purge {
     Set<String> open = cluster.alive();
     Set<String> unused = cluster.recheckSerfOnly(open);
     cluster.expect(cluster.of(key.product()));
+    // A slow event handler can be mistaken for a plain Serf agent, so it gets one full timeout.
+    List<String> skipped = new ArrayList<>(open.stream().filter(cluster::isSerfOnly).toList());
+    cluster.expect(skipped);
     ProgressWait wait = cluster.progress();
     wait.restart();
     while (true) {
@@ -188,12 +192,18 @@ final class Purge {
                   open.remove(node);
                 }
               });
-      open.removeIf(cluster::isSerfOnly);
+      skipped.removeAll(results.keySet());
+      skipped.forEach(open::remove);
       wait.done(cluster.alive().size() - open.size());
       if (open.isEmpty() || wait.isOver(TIMEOUT)) {
         break;
       }
       wait.pause(POLL_INTERVAL);
+    }
+    if (!skipped.isEmpty()) {
+      invocation.warn(
+          "the erasure was not checked on %s, where serf-handler has never responded; if it runs there, repeat the purge"
+              .formatted(NodeReasons.names(skipped)));
     }
     open.removeAll(results.keySet());
     cluster
