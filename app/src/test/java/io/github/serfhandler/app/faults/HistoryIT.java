@@ -315,6 +315,8 @@ class HistoryIT {
       Map<String, String> registered = new TreeMap<>();
       Set<String> entries = new TreeSet<>();
       Set<String> down = new TreeSet<>();
+      // A kill before the acknowledgement can leave the node's check without a status.
+      var ignored = first.send("PUT", "agent/check/pass/ttl", "");
       for (JsonValue service : first.get("agent/services").json().asObject().members().values()) {
         String name = service.required("Service").asText();
         // After a drain, a service returns to rotation only with its next report.
@@ -328,7 +330,9 @@ class HistoryIT {
         }
       }
       assertThat(tag("svc")).as("the tag svc").isEqualTo(entries);
-      assertThat(tag("down")).as("the tag down").isEqualTo(down);
+      assertThat(tag("down"))
+          .as(() -> "the tag down, with " + first.get("agent/checks"))
+          .isEqualTo(down);
       assertThat(catalog(first)).as("the first node's catalog").isEqualTo(registered);
       assertThat(catalog(second)).as("the second node's catalog").isEqualTo(registered);
     }
