@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class SerfNode {
 
   private final Path serf;
-  private final SerfOptions options;
+  private volatile SerfOptions options;
   private final LoopbackAddress address;
   private final Path folder;
   private final ChildLog log;
@@ -216,6 +216,12 @@ public final class SerfNode {
   /** Waits for the process to end. */
   public void awaitEnd() {
     log.await(name() + " to end", () -> !isRunning());
+  }
+
+  /** Like {@link #restart()}, but with other options. */
+  public void restart(SerfOptions next) {
+    options = next;
+    restart();
   }
 
   /**

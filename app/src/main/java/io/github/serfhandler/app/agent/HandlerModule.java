@@ -4,6 +4,7 @@ import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
@@ -13,6 +14,7 @@ import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.Trigger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +26,7 @@ final class HandlerModule implements AgentModule, SnapshotListener {
   final AgentHandlers handlers;
   private final Context context;
   private final AtomicBoolean isNewAgent = new AtomicBoolean();
+  private final Trigger reconnections = new Trigger();
   private final Tracked<List<Problem>> duplicateHandling = new Tracked<>(List.of());
 
   HandlerModule(
@@ -57,6 +60,19 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     registry.onDisk.add("handler retries", Duration.ZERO, handlers::retryCallbacks);
     registry.onDisk.add("handler status", Registry.SPACING, handlers::writeStatus);
     registry.onForcedStop.add(() -> handlers.stopAt(System.nanoTime()));
+    // The Serf agent can restart between two polls.
+    context
+        .connection()
+        .onReconnect(
+            () -> {
+              reached();
+              reconnections.fire();
+            });
+  }
+
+  @Override
+  public void read(Snapshot snapshot) {
+    reconnections.track();
   }
 
   @Override

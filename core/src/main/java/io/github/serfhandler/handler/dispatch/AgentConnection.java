@@ -65,6 +65,7 @@ public final class AgentConnection implements AutoCloseable {
   private final EventDeduplicator deduplicator;
 
   private volatile Runnable memberAction = () -> {};
+  private volatile Runnable reconnected = () -> {};
   private volatile Consumer<UserEvent> observer = event -> {};
   private volatile Runnable opened = () -> {};
   private volatile Consumer<byte[]> messages = payload -> {};
@@ -105,6 +106,11 @@ public final class AgentConnection implements AutoCloseable {
    */
   public void onMemberEvent(Runnable action) {
     memberAction = action;
+  }
+
+  /** Sets the action that runs when the event stream has reconnected. It must not block. */
+  public void onReconnect(Runnable action) {
+    reconnected = action;
   }
 
   /**
@@ -373,6 +379,7 @@ public final class AgentConnection implements AutoCloseable {
     private void take(SerfEvent event, EventStream open) {
       if (event instanceof StreamGap gap && gap.reason() == StreamGap.Reason.RECONNECTED) {
         opened.run();
+        reconnected.run();
       }
       if (!passOn(event) && deduplicator.accept(event, handlers.isAlone())) {
         if (event instanceof UserEvent user) {
