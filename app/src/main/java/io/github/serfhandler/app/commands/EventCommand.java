@@ -81,12 +81,17 @@ final class EventCommand implements Command.Work {
         .settings(
             "rpc conf_dir products observe fail_open prefer_zone prefer_zone_minimum files hosts guard handlers.jars"
                 + " handlers.scripts handlers.timeout handlers.answer_limit config.history"
-                + " config.mode config.trusted config.fleet");
+                + " config.mode config.trusted config.fleet")
+        .ifSettingsAreWrong(Command.WrongSettings.REPORT);
   }
 
   @Override
   public int run(Invocation invocation) throws InterruptedException {
     Settings settings = invocation.settings();
+    if (!settings.problems().isEmpty()) {
+      recordLoss(settings);
+      throw new SettingsException(settings.problems());
+    }
     Path folder = settings.value(SettingsTable.CONF_DIR).resolve(Discovery.OWN_FOLDER);
     EventLog file = new EventLog(folder);
     StderrLoggerFinder.setLevel(settings.value(SettingsTable.LOG_LEVEL));
@@ -105,6 +110,18 @@ final class EventCommand implements Command.Work {
     } catch (RuntimeException | Error e) {
       log.log(Level.ERROR, "unexpected error", e);
       throw e;
+    }
+  }
+
+  /** Records an event that invalid settings keep from the handlers, if the directory is in use. */
+  private static void recordLoss(Settings settings) {
+    if (System.getenv(SERF_EVENT) != null && RunRecord.ofEvent(settings).exists()) {
+      try {
+        SerfEvent event = ForkedEvent.read(System.getenv(), StandardStreams.in()).event();
+        record(settings, event, "the settings were invalid", "");
+      } catch (IllegalArgumentException e) {
+        // Serf has not sent this input, so no event is lost.
+      }
     }
   }
 

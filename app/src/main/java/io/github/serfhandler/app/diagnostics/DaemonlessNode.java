@@ -197,7 +197,7 @@ public final class DaemonlessNode {
         events,
         "see "
             + events.file.resolveSibling("event.log")
-            + ", and repeat the event; to dismiss the failure, delete event.runs there",
+            + "; the failure remains until such an event succeeds, or you delete event.runs there",
         problems);
     if (members.times.size() >= (events.exists() ? MIN_SCHEDULED_RUNS : 1)) {
       addFailures(members, "correct the cause, and wait for the next run", problems);

@@ -139,6 +139,40 @@ class WithoutDaemonStatusIT {
   }
 
   @Test
+  void remembersAnEventThatInvalidSettingsHaveLost() throws IOException {
+    SerfNode a = start("a", "*");
+    awaitProblems(a);
+    Path file = temp.resolve("a.yml");
+    String valid = Files.readString(file);
+    Files.writeString(file, valid.replace("{", "{files.rendr: x, "));
+    a.event("deploy", "good");
+    Waiting.until(
+        "the failure",
+        () -> assertThat(temp.resolve("a/.serf-handler/event.runs")).content().contains("deploy"));
+    assertThat(Run.of("status", "--config=" + file).out())
+        .contains("they apply at the next run")
+        .doesNotContain("systemctl");
+
+    Files.writeString(file, valid);
+    a.setTag("svc", "p/db"); // A member event may have been lost too.
+    awaitProblems(a, "run_failed [a]");
+  }
+
+  @Test
+  void noticesThatSerfHasRestartedWithoutTheEventHandler() {
+    SerfOptions plain = SerfOptions.named("a").withTag("products", "p");
+    SerfNode a = serf.start(plain.withEventHandler("user:never=serf-handler event"));
+    PackagedProgram daemon =
+        programs.start(command("agent", a, "--products=p")).awaitErr("handled twice");
+    awaitProblems(a, "events_handled_twice [a]");
+
+    PackagedProgram unused = daemon.signal("STOP"); // No poll sees the restart.
+    a.restart(plain);
+    unused = daemon.signal("CONT");
+    awaitProblems(a);
+  }
+
+  @Test
   void aHandlerThatReceivesNoQueriesIsJudgedByItsFiles() throws IOException {
     SerfNode a = start("a", "member-join,member-update");
     awaitProblems(a);

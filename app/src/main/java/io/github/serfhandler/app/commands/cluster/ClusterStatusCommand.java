@@ -239,7 +239,10 @@ public final class ClusterStatusCommand {
                     ProblemCode.SETTINGS_INVALID,
                     "the settings of this node are invalid, so serf-handler cannot start")
                 .because(String.join("; ", wrong))
-                .fix("correct the settings, then run: systemctl reload-or-restart serf-handler"));
+                .fix(
+                    DaemonlessNode.isRecognised(invocation.settings())
+                        ? "correct the settings; they apply at the next run"
+                        : "correct the settings, then run: systemctl reload-or-restart serf-handler"));
   }
 
   /**
