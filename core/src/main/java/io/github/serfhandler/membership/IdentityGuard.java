@@ -35,6 +35,9 @@ public final class IdentityGuard {
   private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
   private static final Duration MAX_SUSPICION = Duration.ofDays(7);
 
+  /** How long the members may still list a former name as alive. */
+  private static final Duration FAILURE_DETECTION = Duration.ofSeconds(30);
+
   /** The machine and the Serf agent of this node. */
   public interface Host {
     /** Returns the machine's MAC addresses. */
@@ -59,6 +62,11 @@ public final class IdentityGuard {
   private String reviewed = "";
 
   private Instant pingedAt = Instant.EPOCH;
+
+  /** A former name that has to be retired a second time; empty if there is none. */
+  private String formerName = "";
+
+  private Instant retiredAt = Instant.EPOCH;
 
   /** Where another machine has the name, although this one is not known to be the clone. */
   private Optional<InetSocketAddress> rival = Optional.empty();
@@ -113,10 +121,26 @@ public final class IdentityGuard {
       rival = Optional.empty();
       // The former name of a possible clone still belongs to its original.
       boolean ownsFormerName = isRenamed && hasPeers && next.origin().isEmpty();
-      next = !ownsFormerName || host.retire(next.name()) ? next.as(self, hasPeers) : next;
+      next = !ownsFormerName || retire(next, address, now) ? next.as(self, hasPeers) : next;
+      if (!formerName.isEmpty()
+          && hasPeers
+          && Duration.between(retiredAt, now).abs().compareTo(FAILURE_DETECTION) >= 0
+          && host.retire(formerName)) {
+        formerName = "";
+      }
     }
     update(next, self);
     return !isClone;
+  }
+
+  /**
+   * Members keep a name that fails only after its removal, unless another member has its address.
+   * So after a move, the removal is repeated once.
+   */
+  private boolean retire(NodeIdentity former, InetSocketAddress address, Instant now) {
+    formerName = former.address().equals(address) ? "" : former.name();
+    retiredAt = now;
+    return host.retire(former.name());
   }
 
   private NodeIdentity pingOriginal(NodeIdentity saved, NameClaim claim, boolean hasPeers) {
@@ -153,6 +177,7 @@ public final class IdentityGuard {
     return saved != null
         && saved.origin().isEmpty()
         && rival.isEmpty()
+        && formerName.isEmpty()
         && saved.name().equals(self.name())
         && saved.address().equals(NameClaim.gossipPort(self));
   }

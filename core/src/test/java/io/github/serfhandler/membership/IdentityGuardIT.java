@@ -175,6 +175,23 @@ class IdentityGuardIT {
   }
 
   @Test
+  void retiresAFormerNameAgainWhenItsFormerAddressMustHaveFailed() throws IOException {
+    original.kill();
+    SerfNode renamed = newcomers.start(options("web9"));
+    IdentityGuard guard = boot("mac1");
+    assertThat(mayStay(guard, renamed)).isTrue();
+    assertThat(mayStay(guard, renamed)).isTrue();
+    assertThat(actions).containsExactly("retire web");
+    assertThat(guard.isSettled(claim(renamed).self())).isFalse();
+
+    clock.advance(Duration.ofSeconds(30));
+    assertThat(mayStay(guard, renamed)).isTrue();
+    assertThat(mayStay(guard, renamed)).isTrue();
+    assertThat(actions).containsExactly("retire web", "retire web");
+    assertThat(guard.isSettled(claim(renamed).self())).isTrue();
+  }
+
+  @Test
   void usesTheTokensNameOnlyAfterTheFirstJoinAndWithoutAPermanentPeer() throws IOException {
     List<Member> both = listOf(member).alive();
     KnownNodes known = KnownNodes.NONE.next("web", Catalog.of(both), false, 1);
