@@ -1,6 +1,7 @@
 package io.github.serfhandler.haproxy;
 
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.render.RetainedSections;
@@ -20,6 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * The desired state of the HAProxy backend for one service. Immutable.
@@ -39,6 +42,11 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
 
   private static final int MAX_NODE = 100;
 
+  private static final Predicate<String> H2C =
+      Pattern.compile(
+              "(?i)traefik\\.http\\.services\\.[^.]+\\.loadbalancer\\.server\\.scheme= *h2c *")
+          .asMatchPredicate();
+
   /** Returns the backend's name in HAProxy's configuration. */
   String name() {
     return service.joined();
@@ -56,6 +64,21 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     String endpoint() {
       return Addresses.text(instance.addr()) + ' ' + instance.port();
     }
+
+    ServiceMetadata labels() {
+      return instance.source().metadata().labels();
+    }
+
+    /** Returns whether this is an instance of an active/standby service that is in rotation. */
+    boolean isActive() {
+      return !down && ServiceMetadata.isActiveStandby(labels().meta());
+    }
+  }
+
+  /** Returns whether more than half of the servers have a tag with Traefik's scheme {@code h2c}. */
+  static boolean isH2c(List<Server> servers) {
+    long votes = servers.stream().filter(one -> one.labels().tags().stream().anyMatch(H2C)).count();
+    return 2 * votes > servers.size();
   }
 
   /** Returns a copy in which the servers of the given instances have the weight 0. */

@@ -49,7 +49,7 @@ record GracefulOptions(Optional<List<String>> defaults) {
       out.append("    retry-on conn-failure empty-response\n");
       out.append("    http-request disable-l7-retry unless METH_GET\n");
     }
-    if (mode == Mode.HTTP && lacks("http-reuse .*|default-server.* (pool|ssl|proto)\\b.*")) {
+    if (mode != Mode.TCP && lacks("http-reuse .*|default-server.* (pool|ssl|proto)\\b.*")) {
       out.append("    default-server pool-max-conn 0\n");
     }
     return out.toString();
@@ -97,11 +97,12 @@ record GracefulOptions(Optional<List<String>> defaults) {
         && (lacks("timeout connect .*") || matching("timeout .*").equals(PACKAGED));
   }
 
-  private boolean lacks(String regex) {
+  /** Returns whether the defaults are known, and have no such line. */
+  boolean lacks(String regex) {
     return defaults.isPresent() && matching(regex).isEmpty();
   }
 
-  private List<String> matching(String regex) {
+  List<String> matching(String regex) {
     return defaults.orElse(List.of()).stream()
         .filter(Pattern.compile(regex).asMatchPredicate())
         .toList();

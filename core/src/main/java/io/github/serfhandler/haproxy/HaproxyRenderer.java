@@ -18,6 +18,7 @@ import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -25,6 +26,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -42,7 +45,7 @@ public final class HaproxyRenderer implements Renderer {
    * The placeholder address of spare servers, on which nothing listens. It is not {@code 0.0.0.0},
    * because HAProxy would then use the address that the client connected to.
    */
-  private static final String PLACEHOLDER_ADDRESS = "127.0.0.1:1";
+  static final String PLACEHOLDER_ADDRESS = "127.0.0.1:1";
 
   /**
    * The {@code head} value that means that HAProxy loads {@code global} and {@code defaults} from
@@ -60,6 +63,10 @@ public final class HaproxyRenderer implements Renderer {
   private final Set<ServiceName> declared;
   private final Optional<RetainedSections> written;
   private final UserDefaults defaults;
+
+  /** The services that were {@link Backend#isH2c h2c} when they last had instances. */
+  private final Set<ServiceName> h2c = ConcurrentHashMap.newKeySet();
+
   private volatile List<FileFingerprint> defaultsRead = List.of();
   private volatile FileFingerprint headRead = FileFingerprint.MISSING;
 
@@ -74,8 +81,8 @@ public final class HaproxyRenderer implements Renderer {
    * @param isGraceful whether each section gets the options that keep requests from failing when a
    *     server stops or HAProxy reloads. A second {@code defaults} section could not add them,
    *     because it would discard the user's defaults.
-   * @param check the check command, whose {@code -f} options name those files. The graceful options
-   *     do not override their {@code defaults}.
+   * @param check the check command, whose {@code -f} options name those files. The generated
+   *     options do not override their {@code defaults}.
    */
   public HaproxyRenderer(HaproxySettings settings, boolean isGraceful, List<String> check) {
     this.defaults = new UserDefaults(settings.head(), check);
@@ -124,7 +131,7 @@ public final class HaproxyRenderer implements Renderer {
   @Override
   public boolean isStale() {
     settings.head().ifPresent(FileEvents::track);
-    if (isGraceful && !defaultsRead.equals(defaults.fingerprints())) {
+    if (!defaultsRead.equals(defaults.fingerprints())) {
       return true;
     }
     return settings.head().isPresent()
@@ -169,10 +176,13 @@ public final class HaproxyRenderer implements Renderer {
             .filter(path -> !hasSocket(globalSections, path))
             .map(path -> "    stats socket " + path + " mode 600 level admin\n")
             .orElse("");
-    Map<Mode, String> options = gracefulOptions();
+    defaultsRead = defaults.fingerprints();
+    GracefulOptions graceful = new GracefulOptions(defaults.read());
+    Map<SectionKind, String> options = new HashMap<>();
     List<String> fixed = new ArrayList<>(List.of(globalSections, socket));
     for (Backend backend : backends) {
-      fixed.add(head(backend, options));
+      fixed.add(
+          head(backend, kind -> options.computeIfAbsent(kind, any -> options(kind, graceful))));
       fixed.add(spares(backend));
     }
     Iterator<String> parts = fixed.listIterator(2);
@@ -198,13 +208,38 @@ public final class HaproxyRenderer implements Renderer {
     }
   }
 
-  private Map<Mode, String> gracefulOptions() {
-    if (!isGraceful) {
-      return Map.of();
+  /** What the options of a section depend on. */
+  private record SectionKind(Mode mode, boolean hasFrontend) {}
+
+  private String options(SectionKind kind, GracefulOptions graceful) {
+    StringBuilder out = new StringBuilder();
+    if (isGraceful) {
+      out.append(graceful.lines(kind.mode));
+      if (kind.hasFrontend && kind.mode != Mode.TCP) {
+        out.append("    option idle-close-on-response\n");
+      }
     }
-    defaultsRead = defaults.fingerprints();
-    GracefulOptions options = new GracefulOptions(defaults.read());
-    return Map.of(Mode.TCP, options.lines(Mode.TCP), Mode.HTTP, options.lines(Mode.HTTP));
+    out.append(new IdleTimeouts(graceful, isGraceful).lines(kind.mode, kind.hasFrontend));
+    if (kind.mode == Mode.GRPC) {
+      // The frontend needs no option, because HAProxy recognises HTTP/2 by its first bytes.
+      out.append("    default-server proto h2\n");
+      out.append("    .if version_atleast(2.5)\n    default-server ws h1\n    .endif\n");
+    }
+    return out.toString();
+  }
+
+  /** An empty backend keeps its protocol, so that replacing a container needs no reload. */
+  private Mode mode(Backend backend) {
+    if (Backend.isH2c(backend.servers())) {
+      h2c.add(backend.service());
+    } else if (!backend.servers().isEmpty()) {
+      h2c.remove(backend.service());
+    }
+    return settings.mode(backend.service(), h2c.contains(backend.service()));
+  }
+
+  private static String proxyMode(Mode mode) {
+    return mode == Mode.TCP ? "tcp" : "http";
   }
 
   /**
@@ -251,8 +286,8 @@ public final class HaproxyRenderer implements Renderer {
         option redispatch
     """
         .formatted(
-            settings.mode().word(),
-            settings.mode() == Mode.HTTP ? "    timeout http-request 10s\n" : "");
+            proxyMode(settings.mode()),
+            settings.mode() != Mode.TCP ? "    timeout http-request 10s\n" : "");
   }
 
   /** Reads the user's {@code head} file as ISO 8859-1, so that each byte becomes one character. */
@@ -291,13 +326,14 @@ public final class HaproxyRenderer implements Renderer {
    * {@code listen} section, because HAProxy 3.3 and newer reject a frontend and a backend with the
    * same name.
    */
-  private String head(Backend backend, Map<Mode, String> options) {
+  private String head(Backend backend, Function<SectionKind, String> options) {
     StringBuilder out = new StringBuilder(160);
     List<Bind> binds =
         settings.binds().stream().filter(bind -> bind.service().equals(backend.service())).toList();
     out.append(binds.isEmpty() ? "\nbackend " : "\nlisten ").append(backend.name());
     Balance balance = settings.balance(backend.service());
-    out.append("\n    mode ").append(settings.mode(backend.service()).word());
+    Mode mode = mode(backend);
+    out.append("\n    mode ").append(proxyMode(mode));
     for (Bind bind : binds) {
       out.append("\n    bind ").append(bind.addr()).append(':').append(bind.port());
     }
@@ -305,12 +341,7 @@ public final class HaproxyRenderer implements Renderer {
     if (balance == Balance.SOURCE) {
       out.append("    hash-type consistent\n");
     }
-    if (isGraceful) {
-      out.append(options.get(settings.mode(backend.service())));
-      if (!binds.isEmpty() && settings.mode(backend.service()) == Mode.HTTP) {
-        out.append("    option idle-close-on-response\n");
-      }
-    }
+    out.append(options.apply(new SectionKind(mode, !binds.isEmpty())));
     if (backend.path().isPresent()) {
       // By default, the option sends an HTTP/1.0 request without a Host header, which some servers
       // reject.

@@ -55,9 +55,12 @@ public record HaproxySettings(
     /** All traffic of a connection goes to one server. */
     TCP,
     /** Each request may go to a different server. */
-    HTTP;
+    HTTP,
+    /** Like {@link #HTTP}, but HAProxy speaks HTTP/2 without TLS to the servers. */
+    GRPC;
 
-    String word() {
+    /** Returns the value of the setting {@code protocol}. */
+    public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
@@ -107,9 +110,15 @@ public record HaproxySettings(
         product, mode, balance, host, binds, services, slots, socket, head, drain, newFile, others);
   }
 
-  Mode mode(ServiceName service) {
+  /**
+   * Returns the protocol of a service.
+   *
+   * @param isH2c see {@link Backend#isH2c}; it refines the file's default {@code http}
+   */
+  Mode mode(ServiceName service, boolean isH2c) {
+    Mode usual = mode == Mode.HTTP && isH2c ? Mode.GRPC : mode;
     ServiceSettings own = services.get(service);
-    return own == null ? mode : own.mode().orElse(mode);
+    return own == null ? usual : own.mode().orElse(usual);
   }
 
   Balance balance(ServiceName service) {

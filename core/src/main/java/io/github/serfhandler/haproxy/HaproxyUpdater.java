@@ -67,7 +67,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   private static final long ADDRESS_POLL_MILLIS = 10;
   private static final int MAX_LOGGED = 500;
 
-  /** The update interval while a server is draining, failing its check or being probed. */
+  /** The update interval while a server is draining or failing its check. */
   private static final Duration SHORT_DELAY = Duration.ofSeconds(1);
 
   /**
@@ -118,7 +118,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   private boolean hasPolled;
   private final Optional<UserDefaults> defaults;
   private final WrittenBackends written;
-  private final LostServers lost;
+  private volatile ConnectionCloser closer;
   private final RequestSampler requests;
   private final EjectedServers ejected;
   private final boolean isEjectionAllowed;
@@ -194,8 +194,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     this.isEjectionAllowed = isEjectionAllowed;
     this.requests = new RequestSampler(settings, socket, nanoTime);
     this.ejected = new EjectedServers(socket);
-    this.lost =
-        new LostServers(() -> Objects.requireNonNull(options), LostServers.backgroundProbe());
+    this.closer = new ConnectionCloser(path, timeout, nanoTime);
   }
 
   @Override
@@ -226,18 +225,27 @@ public final class HaproxyUpdater implements LiveUpdate {
   RequestSampler.Result pollRequests() throws LiveUpdateException, InterruptedException {
     RequestSampler.Result result = requests.poll(isEjecting);
     if (result.needsUpdate()) {
-      applyEjections();
+      reapply();
     }
     return result;
   }
 
-  /** Ends drains and lost connections while {@link #update} waits for a disk or a command. */
+  /** Ends drains while {@link #update} waits for a disk or a command. */
   synchronized void replaceOverdueUpdate() throws LiveUpdateException, InterruptedException {
     boolean isOverdue = nanoTime.getAsLong() - updatedAt > 2 * DELAY.toNanos();
-    if (isOverdue && applied != null && options != null) {
-      boolean unused =
-          closeLostConnections(updateServers(applied), socket.send("show stat -1 4 -1"));
+    if (isOverdue) {
+      reapply();
     }
+  }
+
+  Path socketPath() {
+    return settings.socket().orElseThrow();
+  }
+
+  /** Takes over the closer of an earlier updater, if there is one, and returns the one in use. */
+  ConnectionCloser resumeCloser(@Nullable ConnectionCloser earlier) {
+    closer = Objects.requireNonNullElse(earlier, closer);
+    return closer;
   }
 
   void resumeRequests(HaproxyUpdater earlier) {
@@ -247,11 +255,11 @@ public final class HaproxyUpdater implements LiveUpdate {
   void endEjections() throws LiveUpdateException, InterruptedException {
     if (traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
       traffic().forEach(ServiceTraffic::suspendEjections);
-      applyEjections();
+      reapply();
     }
   }
 
-  private synchronized void applyEjections() throws LiveUpdateException, InterruptedException {
+  private synchronized void reapply() throws LiveUpdateException, InterruptedException {
     if (applied != null) {
       Servers unused = updateServers(applied);
     }
@@ -325,7 +333,7 @@ public final class HaproxyUpdater implements LiveUpdate {
         state = socket.send("show servers state");
         actual = RuntimeResponses.servers(state);
       }
-      // Slots with connections are filled last, because LostServers judges them by their address.
+      // Slots with connections are filled last, because connections are judged by that address.
       actual = actual.stream().sorted(Comparator.comparing(this::hasConnections)).toList();
       plan =
           new UpdatePlan(
@@ -351,6 +359,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     ejected.remember(plan.ejected);
     rememberDraining(plan);
     lastPlan = plan;
+    Optional<GracefulOptions> graceful = Optional.ofNullable(defaults.isPresent() ? options : null);
+    closer.update(new ConnectionCloser.Servers(snapshot, desired, actual, graceful));
     return new Servers(snapshot, desired, state, actual, plan, done);
   }
 
@@ -380,9 +390,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** Also records which of the servers have connections. */
   private Inputs readInputs() throws LiveUpdateException, InterruptedException {
     String statistics = socket.send("show stat -1 4 -1 no-maint");
-    if (defaults.isPresent()) {
-      rememberConnections(statistics);
-    }
+    rememberConnections(statistics);
     return new Inputs(
         Stream.concat(settings.file().stream(), settings.stateFile().stream())
             .map(FileFingerprint::of)
@@ -410,8 +418,16 @@ public final class HaproxyUpdater implements LiveUpdate {
     saveProblem = problem;
     String statistics = socket.send("show stat -1 4 -1");
     List<Unreached> unreached = unreached(desired, actual, RuntimeResponses.checks(statistics));
-    boolean isProbing = closeLostConnections(servers, statistics);
-    boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty() && !isProbing;
+    synchronized (this) {
+      withConnections.clear();
+      rememberConnections(statistics);
+    }
+    if (closer.worker == null) {
+      ConnectionCloser.Step step = closer.step();
+      done.addAll(step.done());
+      done.addAll(step.failures());
+    }
+    boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty();
     updatedAt = nanoTime.getAsLong();
     Result result =
         new Result(
@@ -421,8 +437,7 @@ public final class HaproxyUpdater implements LiveUpdate {
             isNew ? problem : describe(done),
             unreached);
     boolean isPending =
-        isProbing
-            || !plan.draining.isEmpty()
+        !plan.draining.isEmpty()
             || !plan.ejected.isEmpty()
             || failingSince.values().stream()
                 .anyMatch(since -> begin - since < GRACE_PERIOD.toNanos());
@@ -430,35 +445,10 @@ public final class HaproxyUpdater implements LiveUpdate {
         && !isPending
         && done.isEmpty()
         && problem.isEmpty()
-        && !result.needsReload()
-        && !LostServers.mayGetSuspects(servers.snapshot, generated(servers))) {
+        && !result.needsReload()) {
       settled = new Settled(inputs, plan, begin, result);
     }
     return result;
-  }
-
-  private static List<RunningServer> generated(Servers servers) {
-    Set<String> names = servers.desired.stream().map(Backend::name).collect(Collectors.toSet());
-    return servers.actual.stream().filter(server -> names.contains(server.backend())).toList();
-  }
-
-  /** Closes the connections that wait for a lost machine, and returns whether any is suspect. */
-  private synchronized boolean closeLostConnections(Servers servers, String statistics)
-      throws LiveUpdateException, InterruptedException {
-    if (defaults.isEmpty()) {
-      return false;
-    }
-    withConnections.clear();
-    rememberConnections(statistics);
-    List<RunningServer> connected =
-        generated(servers).stream().filter(this::hasConnections).toList();
-    List<String> commands =
-        lost.find(servers.snapshot, connected, nanoTime.getAsLong()).stream()
-            .map(server -> "shutdown sessions server " + server.path())
-            .toList();
-    socket.run(commands);
-    servers.done.addAll(commands);
-    return lost.isProbing();
   }
 
   private synchronized void rememberConnections(String statistics) throws LiveUpdateException {
@@ -543,7 +533,9 @@ public final class HaproxyUpdater implements LiveUpdate {
       case "INI" -> Reason.other("its check failed before HAProxy was reloaded");
       case "L6TOUT", "L7TOUT" -> badResponse("too late");
       case "L6RSP" -> badResponse("without valid TLS");
-      case "L7RSP" -> badResponse("in another protocol, or not as expected");
+      case "L7RSP" ->
+          badResponse(
+              "in another protocol, or not as expected (a gRPC server needs protocol: grpc and haproxy_check: tcp)");
       case "L7STS" -> badResponse("with the status " + result.group(2));
       default -> Reason.other(check);
     };

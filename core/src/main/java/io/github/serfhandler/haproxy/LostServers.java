@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 
 /**
  * Finds the servers whose remaining connections wait for a lost machine. Not thread-safe.
@@ -39,7 +39,7 @@ final class LostServers {
   /** Shorter than the interval of updates, each of which starts the next probe. */
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(900);
 
-  private static final Set<String> SILENT = Set.of(ConnectProbe.NO_ANSWER, "no route to host");
+  static final Set<String> SILENT = Set.of(ConnectProbe.NO_ANSWER, "no route to host");
 
   /** Connects to endpoints, and completes with the reasons of those that fail. */
   interface Probe
@@ -48,14 +48,12 @@ final class LostServers {
   /** The last times at which a server may have responded, and may have been given a request. */
   private record Suspect(long responded, long used) {}
 
-  private final Supplier<GracefulOptions> options;
   private final Probe probe;
   private Map<String, Suspect> suspects = Map.of();
   private CompletableFuture<Map<InetSocketAddress, String>> round =
       CompletableFuture.completedFuture(Map.of());
 
-  LostServers(Supplier<GracefulOptions> options, Probe probe) {
-    this.options = options;
+  LostServers(Probe probe) {
     this.probe = probe;
   }
 
@@ -80,7 +78,8 @@ final class LostServers {
    *
    * @param connected the generated servers that have connections
    */
-  List<RunningServer> find(Snapshot snapshot, List<RunningServer> connected, long now) {
+  List<RunningServer> find(
+      Snapshot snapshot, List<RunningServer> connected, GracefulOptions options, long now) {
     if (!round.isDone()) {
       return List.of();
     }
@@ -88,12 +87,11 @@ final class LostServers {
     Map<InetSocketAddress, String> failures =
         round.whenComplete((all, e) -> OutOfMemory.record(e)).exceptionally(e -> Map.of()).join();
     Map<RunningServer, List<InetSocketAddress>> targets = targets(snapshot, connected);
-    GracefulOptions current = targets.isEmpty() ? null : options.get();
-    if (current == null || !current.setsKeepalive()) {
+    if (targets.isEmpty() || !options.setsKeepalive()) {
       suspects = Map.of();
       return List.of();
     }
-    long connecting = current.connectTimeout().plusSeconds(1).toNanos();
+    long connecting = options.connectTimeout().plusSeconds(1).toNanos();
     Map<String, Suspect> next = new HashMap<>();
     Set<InetSocketAddress> all = new HashSet<>();
     List<RunningServer> lost = new ArrayList<>();
@@ -116,28 +114,32 @@ final class LostServers {
     return lost;
   }
 
-  /** Returns whether a server without a live node can still get connections. */
-  static boolean mayGetSuspects(Snapshot snapshot, List<RunningServer> servers) {
-    return !targets(snapshot, servers.stream().filter(one -> !one.isMaint()).toList()).isEmpty();
+  /** Returns a test for the servers whose address belongs to no live node. */
+  static Predicate<RunningServer> withoutLiveNode(Snapshot snapshot) {
+    Set<InetAddress> alive = new HashSet<>();
+    for (Node node : snapshot.catalog().nodes()) {
+      if (node.status() == MemberStatus.ALIVE) {
+        alive.add(node.addr());
+        node.services().forEach(service -> alive.add(service.addr()));
+      }
+    }
+    return server -> !alive.contains(Addresses.parse(server.addr()));
   }
 
   /** Returns the endpoints to probe for each server whose address belongs to no live node. */
   private static Map<RunningServer, List<InetSocketAddress>> targets(
       Snapshot snapshot, List<RunningServer> servers) {
-    Set<InetAddress> alive = new HashSet<>();
+    Predicate<RunningServer> isSuspect = withoutLiveNode(snapshot);
     Map<InetAddress, Integer> serfPorts = new HashMap<>();
     for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() == MemberStatus.ALIVE) {
-        alive.add(node.addr());
-        node.services().forEach(service -> alive.add(service.addr()));
-      } else {
+      if (node.status() != MemberStatus.ALIVE) {
         serfPorts.put(node.addr(), node.member().port());
       }
     }
     Map<RunningServer, List<InetSocketAddress>> targets = new HashMap<>();
     for (RunningServer server : servers) {
       InetAddress addr = Addresses.parse(server.addr());
-      if (addr != null && !alive.contains(addr)) {
+      if (addr != null && isSuspect.test(server)) {
         targets.put(
             server,
             List.of(

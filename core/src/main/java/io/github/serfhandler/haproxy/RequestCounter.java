@@ -38,6 +38,12 @@ final class RequestCounter {
    */
   private static final int MAX_UNFINISHED = 10;
 
+  /** For how many readings a gRPC call without a response counts as waiting. */
+  private static final int MAX_CALL_READINGS = 5;
+
+  /** By how much the last readings have raised the number of requests without a response. */
+  private final long[] recentlyUnanswered = new long[MAX_CALL_READINGS];
+
   /** The previous reading; null if the counters were zero. */
   private @Nullable ServerStatistics last;
 
@@ -97,6 +103,15 @@ final class RequestCounter {
     return sample;
   }
 
+  /**
+   * Corrects the latest sample of a gRPC server, which sends the headers of a stream only with its
+   * first message. A server that hangs differs in that new calls keep going unanswered.
+   */
+  Sample withoutQuietStreams(Sample sample) {
+    long recent = Arrays.stream(recentlyUnanswered).sum();
+    return new Sample(sample.ended(), sample.started(), clamp(recent, sample.open()));
+  }
+
   /** In TCP mode, a reset is a normal way to end a connection. */
   private Sample connections(ServerStatistics row) {
     long started = started(row);
@@ -113,6 +128,8 @@ final class RequestCounter {
     long closed = connected + lastOpen() - row.open();
     long broken = aborted(row) + invalid(row, max(0, closed - headers));
     long unanswered = connected - headers - rise(row, INFORMATIONAL) - broken;
+    System.arraycopy(recentlyUnanswered, 0, recentlyUnanswered, 1, MAX_CALL_READINGS - 1);
+    recentlyUnanswered[0] = unanswered;
     long waitedBefore = waiting;
     waiting = clamp(waiting + unanswered, row.open());
 

@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -77,6 +78,7 @@ final class RequestSampler {
     final ServiceName service;
     volatile ServiceTraffic traffic;
     volatile boolean hasCookie;
+    volatile ProtocolMismatch mismatch = new ProtocolMismatch();
 
     /** When the servers were last read; null before the first time. */
     volatile @Nullable Long sampledAt;
@@ -186,7 +188,7 @@ final class RequestSampler {
   List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     for (Watched watched : sampled().toList()) {
-      problems.addAll(watched.traffic.problems());
+      problems.addAll(failedRequests(watched));
       if (watched.leaks.isEmpty()) {
         continue;
       }
@@ -211,6 +213,25 @@ final class RequestSampler {
       }
     }
     return problems;
+  }
+
+  /** The application's log does not help if HAProxy uses the wrong protocol. */
+  private List<Problem> failedRequests(Watched watched) {
+    List<Problem> problems = new ArrayList<>(watched.traffic.problems());
+    Optional<Problem> mismatch = watched.mismatch.problem(watched.service, nanoTime.getAsLong());
+    if (mismatch.isPresent()) {
+      problems.replaceAll(one -> one.fix(mismatch.get().remedy()));
+      problems.add(0, mismatch.get());
+    } else if (!problems.isEmpty() && isGrpc(watched)) {
+      problems.replaceAll(
+          one -> one.fix(one.remedy() + "; protocol: grpc needs HTTP/2 without TLS"));
+    }
+    return problems;
+  }
+
+  private boolean isGrpc(Watched watched) {
+    return settings.mode(watched.service, Backend.isH2c(watched.desired))
+        == HaproxySettings.Mode.GRPC;
   }
 
   /** Returns whether a backend has clients that the weight 0 does not move. */
@@ -265,6 +286,9 @@ final class RequestSampler {
       Watched watched = entry.getValue();
       watched.sampledAt = now;
       watched.hasNewCounts = false;
+      if (watched.backend != null) {
+        watched.mismatch.observe(watched.backend, socket, now);
+      }
       List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
       Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
@@ -299,6 +323,7 @@ final class RequestSampler {
     if (!current.isEmpty() && !current.equals(process)) {
       for (Watched watched : backends.values()) {
         watched.backend = null;
+        watched.mismatch = new ProtocolMismatch();
         watched.servers = Map.of();
         watched.startsAtZero = !process.isEmpty();
       }
@@ -364,10 +389,11 @@ final class RequestSampler {
     return rows.stream().collect(Collectors.groupingBy(ServerStatistics::backend));
   }
 
-  private static Map<Instance, Sample> samples(
+  private Map<Instance, Sample> samples(
       Watched watched, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     Map<Instance, Sample> samples = new LinkedHashMap<>();
     Map<String, RequestCounter> next = new HashMap<>();
+    boolean isGrpc = isGrpc(watched);
     for (ServerStatistics row : rows) {
       RequestCounter counter = watched.servers.get(row.name());
       ServerStatistics last = counter == null ? null : counter.last();
@@ -377,6 +403,7 @@ final class RequestSampler {
       }
       next.put(row.name(), counter);
       Sample sample = isKnown ? counter.next(row) : counter.skip(row);
+      sample = isGrpc ? counter.withoutQuietStreams(sample) : sample;
       Instance instance = wanted.get(row.endpoint());
       if (instance != null && row.isUsable()) {
         samples.put(instance, sample.withSkipped(watched.skipped));

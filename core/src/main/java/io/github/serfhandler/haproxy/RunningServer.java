@@ -68,6 +68,17 @@ record RunningServer(
     return stopped && weight == 0 && !isChecked() && !isMaint();
   }
 
+  /** Returns whether this is a slot that has never had an instance. */
+  boolean isSpare() {
+    return HaproxyRenderer.PLACEHOLDER_ADDRESS.equals(addr + ':' + port);
+  }
+
+  /** Returns a copy that gets no new connections, and that no current server is equal to. */
+  RunningServer inOldProcess() {
+    return new RunningServer(
+        backend, name + " (old process)", addr, port, FORCED_MAINT, 0, 0, true);
+  }
+
   /** Returns {@code BACKEND/SERVER}, the server's name in runtime commands. */
   String path() {
     return backend + "/" + name;

@@ -20,7 +20,7 @@ import java.util.List;
  * closes after the response (management guide, 9.3, non-interactive mode). Thread-safe.
  */
 final class RuntimeSocket {
-  private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+  static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
   private final Path socket;
   private final Duration timeout;

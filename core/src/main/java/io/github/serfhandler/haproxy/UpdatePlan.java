@@ -209,6 +209,10 @@ final class UpdatePlan {
         if (slot.isOutOfRotation()) {
           setWeight(slot, 0);
         }
+        if (wanted.isActive()) {
+          // With the new address, the connections to a former instance could not be told apart.
+          commands.add("shutdown sessions server " + slot.path());
+        }
         set(slot, "addr " + wanted.endpoint().replace(" ", " port "));
         addresses.add(commands.get(commands.size() - 1));
         return true;

@@ -157,7 +157,9 @@ public enum ProblemCode {
   FAIL_OPEN_MISMATCH(142, Kind.NODE),
   RUN_FAILED(143, Kind.HANDLER),
   RUN_MISSING(144, Kind.HANDLER),
-  EVENTS_HANDLED_TWICE(145, Kind.HANDLER);
+  EVENTS_HANDLED_TWICE(145, Kind.HANDLER),
+  CONNECTIONS_UNMANAGED(146, Kind.MACHINE),
+  PROTOCOL_MISMATCH(147, Kind.SERVICE);
 
   private final int number;
   private final Kind kind;
@@ -193,6 +195,7 @@ public enum ProblemCode {
   public boolean isIndependentOfRotation() {
     return isOfRequests()
         || this == EJECTION_INEFFECTIVE
+        || this == PROTOCOL_MISMATCH
         || this == FAILED_AFTER_CHANGE
         || this == CHECK_UNSTABLE
         || this == CHECK_OVERLOADED

@@ -4,6 +4,7 @@ import static io.github.serfhandler.problem.legacy.ResponseToken.NOT_YET;
 import static io.github.serfhandler.problem.legacy.ResponseToken.OK;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -32,8 +33,10 @@ import java.util.stream.Stream;
  * @param services the services in the format of the tag {@code svc}; empty for all services of the
  *     node
  * @param inUse the state that the sender waits for: true for in rotation, false for out of rotation
+ * @param countsConnections whether the sender can read {@link OpenConnections} in a confirmation
  */
-public record DrainAckQuery(String node, List<String> services, boolean inUse) {
+public record DrainAckQuery(
+    String node, List<String> services, boolean inUse, boolean countsConnections) {
   /** The name of the query. */
   public static final String NAME = "service_use";
 
@@ -44,6 +47,11 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     services = List.copyOf(services);
   }
 
+  /** Creates a query that does not ask for connections. */
+  public DrainAckQuery(String node, List<String> services, boolean inUse) {
+    this(node, services, inUse, /* countsConnections= */ false);
+  }
+
   /** Returns queries that each fit Serf's size limit, and together cover all services. */
   public List<DrainAckQuery> split() {
     if (services.size() <= 1 || QueryRequest.hasRoom(Payload.of(payload()), List.of())) {
@@ -51,28 +59,36 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     }
     int half = services.size() / 2;
     return Stream.of(services.subList(0, half), services.subList(half, services.size()))
-        .flatMap(some -> new DrainAckQuery(node, some, inUse).split().stream())
+        .flatMap(some -> new DrainAckQuery(node, some, inUse, countsConnections).split().stream())
         .toList();
   }
 
   /** Combines one node's responses to the parts of a {@link #split} query. */
   public static String merge(List<String> responses, int parts) {
-    return responses.stream()
-        .filter(one -> !one.equals(OK))
-        .findFirst()
-        .orElse(
-            responses.size() == parts ? OK : NOT_YET.write("it has not confirmed all services"));
+    OpenConnections total = OpenConnections.NONE;
+    for (String response : responses) {
+      Optional<OpenConnections> confirmed = OpenConnections.read(response);
+      if (confirmed.isEmpty()) {
+        return response;
+      }
+      total = total.plus(confirmed.get());
+    }
+    return responses.size() == parts
+        ? total.response()
+        : NOT_YET.write("it has not confirmed all services");
   }
 
   /** Returns the payload that {@link #parse} reads. */
   public byte[] payload() {
-    return JsonObject.builder()
-        .put("node", node)
-        .put("services", JsonArray.ofTexts(services))
-        .put("use", inUse)
-        .build()
-        .compact()
-        .getBytes(UTF_8);
+    JsonObject.Builder query =
+        JsonObject.builder()
+            .put("node", node)
+            .put("services", JsonArray.ofTexts(services))
+            .put("use", inUse);
+    if (countsConnections) {
+      query.put("connections", true);
+    }
+    return query.build().compact().getBytes(UTF_8);
   }
 
   /**
@@ -85,7 +101,10 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     List<String> services = new ArrayList<>();
     query.required("services").asArray().forEach(service -> services.add(service.asText()));
     return new DrainAckQuery(
-        query.required("node").asText(), services, query.required("use").asBoolean());
+        query.required("node").asText(),
+        services,
+        query.required("use").asBoolean(),
+        query.member("connections").map(JsonValue::asBoolean).orElse(false));
   }
 
   /**
@@ -122,6 +141,20 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     }
     String reason = seen ? LegacyReasons.write(pending.get()) : "";
     return reason.isEmpty() ? OK : NOT_YET.write(reason);
+  }
+
+  /** Returns the instances that the query covers, as far as they have a port and are visible. */
+  public List<Instance> instances(Snapshot snapshot) {
+    Node found = snapshot.node(node).orElse(null);
+    if (found == null) {
+      return List.of();
+    }
+    return found.services().stream()
+        .filter(one -> services.isEmpty() || services.contains(one.toString()))
+        .filter(
+            one -> one.port() != 0 && snapshot.subscription().sees(one.product(), one.service()))
+        .map(found::instance)
+        .toList();
   }
 
   /** Reads from a response why the state has not been reached; empty if it gives no reason. */

@@ -93,7 +93,8 @@ public final class TimedExchange {
         CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
   }
 
-  private static void close(SocketChannel channel) {
+  /** Closes a channel without throwing. */
+  public static void close(SocketChannel channel) {
     try {
       channel.close();
     } catch (IOException e) {

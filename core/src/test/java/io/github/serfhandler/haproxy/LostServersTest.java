@@ -97,11 +97,15 @@ class LostServersTest {
   private int lostAt() {
     LostServers lost =
         new LostServers(
-            () -> new GracefulOptions(Optional.of(defaults)),
             endpoints -> CompletableFuture.completedFuture(endpoints).thenApply(this::failures));
     for (second = 0; second < 100; second++) {
       List<RunningServer> servers = List.of(serverAtSecond.apply(second));
-      if (!lost.find(snapshot, servers, Duration.ofSeconds(second).toNanos()).isEmpty()) {
+      if (!lost.find(
+              snapshot,
+              servers,
+              new GracefulOptions(Optional.of(defaults)),
+              Duration.ofSeconds(second).toNanos())
+          .isEmpty()) {
         return second;
       }
     }

@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.haproxy.ConnectionMonitor;
 import io.github.serfhandler.haproxy.RequestMonitor;
 import io.github.serfhandler.history.ChangeRecorder;
 import io.github.serfhandler.history.History;
@@ -33,6 +34,7 @@ record DaemonState(
     History history,
     ChangeRecorder recorder,
     RequestMonitor requests,
+    ConnectionMonitor connections,
     Watchdog watchdog) {
   /**
    * Creates the state.
@@ -65,6 +67,7 @@ record DaemonState(
         history,
         new ChangeRecorder(history),
         new RequestMonitor(Context.log(ManagedFiles.class)),
+        new ConnectionMonitor(Context.log(ManagedFiles.class)),
         Watchdog.ofThisProcess());
   }
 

@@ -22,7 +22,8 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
         query -> {
           Reason reason = files.progress().cause();
           return reason.isEmpty() && query.inUse() ? cluster.reach().unreached(query) : reason;
-        });
+        },
+        context.state().connections()::remaining);
     RequestMonitor requests = context.state().requests();
     NodeQueries queries = handlers.queries();
     queries.register(Queries.DOWN_REASONS, none -> context.state().services().downReasons());

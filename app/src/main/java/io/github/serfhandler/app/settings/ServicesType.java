@@ -5,11 +5,14 @@ import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.TagReader;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.definition.GoDuration;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +41,8 @@ final class ServicesType extends MappingType<LocalService> {
         Field.in(ALL, "weight", ValueTypes.integer(0, ServiceRegistration.MAX_WEIGHT));
     static final Field<String> HAPROXY_CHECK =
         Field.in(ALL, "haproxy_check", ValueTypes.converted("PATH", ServicesType::check));
+    static final Field<Duration> DRAIN_TIMEOUT =
+        Field.in(ALL, "drain_timeout", ValueTypes.duration("0s", "24h"));
   }
 
   ServicesType() {
@@ -92,6 +97,9 @@ final class ServicesType extends MappingType<LocalService> {
         .ifPresent(isOn -> meta.put(ServiceMetadata.ACTIVE_STANDBY, isOn.toString()));
     fields.get(ServiceFields.WEIGHT).ifPresent(n -> meta.put(CatalogMetadata.WEIGHT, n.toString()));
     fields.get(ServiceFields.HAPROXY_CHECK).ifPresent(one -> meta.put(CatalogMetadata.CHECK, one));
+    fields
+        .get(ServiceFields.DRAIN_TIMEOUT)
+        .ifPresent(time -> meta.put(DrainTimeout.KEY, GoDuration.text(time)));
     return LocalService.configured(
         name.substring(0, Math.max(0, slash)),
         name.substring(slash + 1),

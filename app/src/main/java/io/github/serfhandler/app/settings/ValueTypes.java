@@ -49,7 +49,7 @@ public final class ValueTypes {
   }
 
   /** Returns the type of an enum constant, written in lower case. */
-  static <E extends Enum<E>> ValueType<E> oneOf(E[] values) {
+  public static <E extends Enum<E>> ValueType<E> oneOf(E[] values) {
     List<String> words = new ArrayList<>();
     for (E value : values) {
       words.add(value.name().toLowerCase(Locale.ROOT));

@@ -2,6 +2,7 @@ package io.github.serfhandler.handler.dispatch;
 
 import static io.github.serfhandler.problem.legacy.ResponseToken.NOT_YET;
 
+import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
@@ -39,6 +40,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.service.OpenConnections;
 import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Reactions;
@@ -274,7 +276,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    * @param pending returns why a file or program does not yet reflect the state that a query asks
    *     about; empty if all do
    */
-  public void answerDrainQueries(Function<DrainAckQuery, Reason> pending) {
+  public void answerDrainQueries(
+      Function<DrainAckQuery, Reason> pending,
+      Function<List<Instance>, OpenConnections> connections) {
     queries.register(
         Queries.DRAIN_ACK,
         query -> {
@@ -282,6 +286,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
           String response = query.answer(pass.snapshot(), () -> pending(pass, query, pending));
           if (NOT_YET.read(response).isPresent() && DiskAccess.stalled().isPresent()) {
             response = NOT_YET.write("its files are out of date, because its disk is stalled");
+          } else if (query.countsConnections() && response.equals(ResponseToken.OK)) {
+            response = connections.apply(query.instances(pass.snapshot())).response();
           }
           return Payload.ofText(SafeText.shorten(response, DrainAckQuery.MAX_RESPONSE)).bytes();
         });

@@ -229,7 +229,12 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
 
   /** Returns whether a response is complete, without relying on the connection being closed. */
   boolean isComplete(String answer) {
-    return Response.of(answer).isComplete(details.method());
+    return isHttp2(answer) || Response.of(answer).isComplete(details.method());
+  }
+
+  /** An HTTP/2 server begins with a SETTINGS frame (RFC 9113, 3.4). */
+  private static boolean isHttp2(String answer) {
+    return answer.startsWith("\4\0\0\0\0\0", 3);
   }
 
   @Override
@@ -282,7 +287,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   static String reason(String text) {
     Response answer = Response.of(text);
     String first = answer.head.lines().findFirst().orElse("");
-    if (answer.status() == 0) {
+    if (isHttp2(text)) {
+      return "the server speaks only HTTP/2; for a gRPC server, use a grpc check instead of http";
+    } else if (answer.status() == 0) {
       return "the response is not HTTP: " + first;
     }
     String line = first.substring("HTTP/1.1 ".length());

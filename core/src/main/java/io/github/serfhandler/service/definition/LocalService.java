@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.TagSecrets;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.util.Addresses;
@@ -106,6 +107,11 @@ public record LocalService(
     for (Map.Entry<String, String> entry : meta.entrySet()) {
       requireShort(name, entry.getKey());
       requireShort(name, entry.getValue());
+    }
+    if (meta.containsKey(DrainTimeout.KEY) && DrainTimeout.of(meta).isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s of %s is %s; use a duration from 0s to 24h, such as 30s"
+              .formatted(DrainTimeout.KEY, name, SafeText.quote(meta.get(DrainTimeout.KEY))));
     }
     if (new ServiceMetadata(tags, meta).isTooLong()) {
       throw new IllegalArgumentException(

@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -84,15 +85,25 @@ record StateReport(
   }
 
   /**
-   * Returns whether a service is a standby: it is active/standby, and only its own check keeps it
+   * Returns whether a service is a standby: its check tests a role, and only that check keeps it
    * out of rotation. A check that cannot run says nothing about the role.
    */
   boolean isStandby(Registration one) {
-    return one.service.isActiveStandby()
-        && one.checks.worst() == HealthStatus.CRITICAL
+    return one.checks.worst() == HealthStatus.CRITICAL
+        && (one.service.isActiveStandby() || isActiveInAnotherRole(one.service))
         && one.checks.states().stream().allMatch(check -> check.problem().isEmpty())
         && drains.of(one).isEmpty()
         && nodeFailure(one.owner()).isEmpty();
+  }
+
+  /** For example, the service of a database's replicas fails on the port of its primary. */
+  private boolean isActiveInAnotherRole(LocalService service) {
+    return service.port() != 0
+        && registrations.all().stream()
+            .filter(other -> other.service.port() == service.port())
+            .filter(other -> Objects.equals(other.service.addr(), service.addr()))
+            .filter(other -> other.service.isActiveStandby())
+            .anyMatch(other -> other.checks.worst().compareTo(HealthStatus.WARNING) <= 0);
   }
 
   /** Returns one warning for each healthy service whose check fails mostly, or under load. */

@@ -46,6 +46,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.service.OpenConnections;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -878,7 +879,7 @@ class AgentHandlersTest {
     passed(member("self"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     query(DrainAckQuery.NAME, question);
-    queues.answerDrainQueries(query -> Reason.NONE);
+    queues.answerDrainQueries(query -> Reason.NONE, instances -> OpenConnections.NONE);
     query(DrainAckQuery.NAME, "no JSON");
     query(DrainAckQuery.NAME, question);
     assertThat(answers.take()).contains("ok");
@@ -902,7 +903,7 @@ class AgentHandlersTest {
             throw new HandlerException("the reload failed");
           }
         });
-    queues.answerDrainQueries(query -> Reason.NONE);
+    queues.answerDrainQueries(query -> Reason.NONE, instances -> OpenConnections.NONE);
     passed(member("self"), member("web1", "svc=p/web:80", "down=p/web"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     String notYet = "agent not yet: the handler balancer is running or has failed; see the log";
@@ -928,7 +929,7 @@ class AgentHandlersTest {
             restarted.await();
           }
         });
-    queues.answerDrainQueries(query -> Reason.NONE);
+    queues.answerDrainQueries(query -> Reason.NONE, instances -> OpenConnections.NONE);
     passed(member("self", "svc=p/web:80", "down=p/web"));
     query(
         DrainAckQuery.NAME,

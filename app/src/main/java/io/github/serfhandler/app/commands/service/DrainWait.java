@@ -27,6 +27,8 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.service.DrainTimeout;
+import io.github.serfhandler.service.OpenConnections;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Backoff;
@@ -37,11 +39,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -49,6 +51,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code --wait} for {@link DrainCommands}, which documents the exit statuses. It polls
@@ -79,6 +82,9 @@ public final class DrainWait {
   private final boolean inUse;
   private final ProgressWait wait;
 
+  /** Has no default limit in a unit, because the user has chosen the drain timeout. */
+  private final ProgressWait connectionWait;
+
   private final Instant start = Instant.now();
   private final long begin = System.nanoTime();
   private final Backoff pauses = new Backoff(FIRST_PAUSE, MAX_PAUSE);
@@ -91,6 +97,8 @@ public final class DrainWait {
 
   /** The name of this node; empty before the first query. */
   private String self = "";
+
+  private @Nullable DrainAckQuery lastQuery;
 
   /** The instances that the last query covered. */
   private List<Instance> instances = List.of();
@@ -113,6 +121,7 @@ public final class DrainWait {
     this.inUse = inUse;
     this.wait =
         new ProgressWait(limit(timeout, System.getenv()), ProgressThrottle.display(invocation));
+    this.connectionWait = new ProgressWait(timeout, ProgressThrottle.display(invocation));
   }
 
   /**
@@ -147,7 +156,8 @@ public final class DrainWait {
   }
 
   private int confirmed() {
-    return Collections.frequency(answers.values(), ResponseToken.OK);
+    return (int)
+        answers.values().stream().filter(one -> OpenConnections.read(one).isPresent()).count();
   }
 
   /**
@@ -171,7 +181,25 @@ public final class DrainWait {
       pause();
       open = ask(awaited, hasDaemon);
     }
-    warnOfFailedNodes(name);
+    boolean hasDrainTimeout = instances.stream().anyMatch(one -> DrainTimeout.of(one).isPresent());
+    try {
+      new ConnectionWait(invocation, name, answers)
+          .await(connectionWait, hasDrainTimeout, this::askAgain);
+    } finally {
+      warnOfFailedNodes(name);
+    }
+  }
+
+  /** Repeats the last query for some nodes, and forgets those that have failed or left. */
+  private void askAgain(Set<String> nodes) {
+    ProductNodes cluster = new ProductNodes(client, invocation, connectionWait);
+    SortedSet<String> alive = cluster.alive();
+    answers.keySet().retainAll(alive);
+    alive.retainAll(nodes);
+    if (!alive.isEmpty()) {
+      cluster.expect(alive);
+      ask(cluster, Objects.requireNonNull(lastQuery), alive);
+    }
   }
 
   /** Warns about failed nodes, which may still be running and do not learn of the drain. */
@@ -390,7 +418,8 @@ public final class DrainWait {
     boolean namesNone = isAll && standbys.isEmpty(); // A query without names means all services.
     List<String> names =
         namesNone ? List.of() : services.stream().map(ServiceRegistration::toString).toList();
-    DrainAckQuery query = new DrainAckQuery(self, names, inUse);
+    DrainAckQuery query = new DrainAckQuery(self, names, inUse, /* countsConnections= */ !inUse);
+    lastQuery = query;
     SortedSet<String> expected = cluster.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
     // These nodes have responded before, so wait for them.
@@ -445,7 +474,7 @@ public final class DrainWait {
               (node, answer) -> {
                 String text = answer.text();
                 if (expected.contains(node)
-                    && (text.equals(ResponseToken.OK)
+                    && (OpenConnections.read(text).isPresent()
                         || ResponseToken.NOT_YET.read(text).isPresent())) {
                   responses.computeIfAbsent(node, any -> new ArrayList<>()).add(text);
                 }

@@ -4,6 +4,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
+import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.Verdict;
@@ -209,7 +210,14 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
         InstanceState.of(node.status(), service, reported.orElse(Reason.NONE)).describe(why);
     Catalog catalog = known.snapshot.catalog();
     boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
-    if (service.isStandby() && hasHealthy) {
+    if (service.isStandby()
+        && !ServiceMetadata.isActiveStandby(service.metadata().labels().meta())) {
+      return condition(
+          Result.FAIL,
+          "service",
+          reason + "; its server is the active instance of another service",
+          "");
+    } else if (service.isStandby() && hasHealthy) {
       return condition(Result.FAIL, "service", reason + "; another instance is active", "");
     } else if (service.isStandby()) {
       reason += "; no instance is active, and an active/standby service does not fail open";

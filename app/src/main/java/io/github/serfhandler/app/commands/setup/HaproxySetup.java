@@ -16,17 +16,15 @@ import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
 import io.github.serfhandler.haproxy.HaproxySettings;
-import io.github.serfhandler.haproxy.HaproxySettings.Mode;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -49,8 +47,9 @@ final class HaproxySetup {
 
   private static final String DAEMON = "serf-handler";
 
-  /** Matches the name, mode and binds of a generated section. */
-  private static final Pattern FRONTEND = Pattern.compile("(?m)^listen .*(\n +(mode|bind) .*)+");
+  /** Matches the name, mode and binds of a generated section, and then its other lines. */
+  private static final Pattern FRONTEND =
+      Pattern.compile("(?m)^(listen .*(?:\n +(?:mode|bind) .*)+)((?:\n ++(?!server ).*)*+)");
 
   /** Observes the two running programs. */
   interface Readiness {
@@ -129,9 +128,13 @@ final class HaproxySetup {
    * @return whether anything was changed or, in a dry run, would be changed
    */
   boolean run(
-      List<Bind> binds, Mode protocol, Snapshot snapshot, boolean isDryRun, Consumer<String> output)
+      List<Bind> binds,
+      HaproxyProtocols protocols,
+      Snapshot snapshot,
+      boolean isDryRun,
+      Consumer<String> output)
       throws IOException, InterruptedException {
-    HaproxySettings haproxy = settings(binds, protocol);
+    HaproxySettings haproxy = settings(binds, protocols);
     Utf8Buffer text = new Utf8Buffer();
     new HaproxyRenderer(haproxy, true, unit.checkCommand(Program.FILE))
         .at(machine.path(GENERATED))
@@ -153,10 +156,11 @@ final class HaproxySetup {
         machine, "haproxy", isDryRun, output, changes -> apply(changes, haproxy, generated));
   }
 
-  private static HaproxySettings settings(List<Bind> binds, Mode protocol) {
+  private static HaproxySettings settings(List<Bind> binds, HaproxyProtocols protocols) {
     HaproxySettings.Builder settings =
         HaproxySettings.builder()
-            .mode(protocol)
+            .mode(protocols.usual())
+            .services(protocols.services(binds))
             .binds(binds)
             .head(Path.of("/dev/null"))
             .socket(Path.of(SOCKET));
@@ -263,7 +267,11 @@ final class HaproxySetup {
   }
 
   private static List<String> frontends(String text) {
-    return FRONTEND.matcher(text).results().map(MatchResult::group).toList();
+    return FRONTEND
+        .matcher(text)
+        .results()
+        .map(section -> section.group(1) + section.group(2).contains(" proto h2"))
+        .toList();
   }
 
   private FailedException notReady(String problem, String name) throws InterruptedException {
@@ -281,7 +289,7 @@ final class HaproxySetup {
           - format: haproxy
             path: %s
         %s    protocol: %s
-            bind: %s
+            bind: %s%s
             graceful: on
             head: /dev/null
             socket: %s
@@ -291,10 +299,22 @@ final class HaproxySetup {
             .formatted(
                 GENERATED,
                 product.map(name -> "    product: '" + name + "'\n").orElse(""),
-                haproxy.mode().name().toLowerCase(Locale.ROOT),
+                haproxy.mode().word(),
                 yamlList(haproxy.binds()),
+                servicesField(haproxy),
                 SOCKET,
                 yamlList(unit.checkCommand(Program.FILE))));
+  }
+
+  private static String servicesField(HaproxySettings haproxy) {
+    StringBuilder text = new StringBuilder(haproxy.services().isEmpty() ? "" : "\n    services:");
+    new TreeMap<>(haproxy.services())
+        .forEach(
+            (name, own) ->
+                text.append(
+                    "\n      '%s': {protocol: %s}"
+                        .formatted(name, own.mode().orElseThrow().word())));
+    return text.toString();
   }
 
   private static SystemFile daemonDropIn() {

@@ -15,6 +15,7 @@ import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxySettings.Mode;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** {@code haproxy setup}: configures HAProxy on this machine as a load balancer. */
 public final class HaproxySetupCommand {
@@ -24,12 +25,12 @@ public final class HaproxySetupCommand {
           ValueTypes.texts("SERVICE=ADDR:PORT", ","),
           "",
           "service and the address at which HAProxy accepts its requests; may be repeated");
-  private static final Setting<Mode> PROTOCOL =
+  private static final Setting<List<String>> PROTOCOL =
       Setting.option(
           "--protocol",
-          ValueTypes.oneOf(List.of("http", "tcp"), List.of(Mode.HTTP, Mode.TCP)),
+          ValueTypes.texts("[SERVICE=]NAME", ","),
           "http",
-          "protocol of the services");
+          "http, tcp or grpc, for all services or for one; may be repeated");
   private static final Setting<Boolean> DRY_RUN =
       Setting.ofSwitch("--dry-run", "validate and print the changes, without making them");
 
@@ -46,6 +47,7 @@ public final class HaproxySetupCommand {
 
   private static int run(Invocation invocation) throws IOException, InterruptedException {
     HaproxyBinds.requireSyntax(invocation.value(BIND));
+    HaproxyProtocols protocols = HaproxyProtocols.parse(invocation.value(PROTOCOL));
     Settings settings = invocation.settings();
     HaproxySetup setup =
         new HaproxySetup(
@@ -54,12 +56,12 @@ public final class HaproxySetupCommand {
     List<Bind> binds =
         HaproxyBinds.resolve(invocation.value(BIND), snapshot.subscription(), snapshot.catalog());
     HaproxyBinds.warnings(binds, snapshot).forEach(invocation::warn);
-    Mode protocol = invocation.value(PROTOCOL);
+
     boolean isDryRun = invocation.value(DRY_RUN);
     boolean hasChanged =
         setup.run(
             binds,
-            protocol,
+            protocols,
             snapshot,
             isDryRun,
             line -> {
@@ -69,7 +71,7 @@ public final class HaproxySetupCommand {
     if (!hasChanged) {
       invocation.print("nothing to change");
     } else if (!isDryRun) {
-      nextSteps(binds, protocol).forEach(invocation::print);
+      nextSteps(binds, protocols).forEach(invocation::print);
     }
     return ExitStatus.DONE;
   }
@@ -88,13 +90,14 @@ public final class HaproxySetupCommand {
     }
   }
 
-  private static List<String> nextSteps(List<Bind> binds, Mode protocol) {
-    Bind first = binds.get(0);
+  private static List<String> nextSteps(List<Bind> binds, HaproxyProtocols protocols) {
+    Predicate<Bind> isHttp = bind -> protocols.of(bind.service()) == Mode.HTTP;
+    Bind first = binds.stream().filter(isHttp).findFirst().orElse(binds.get(0));
     String host =
         List.of("*", "0.0.0.0", "[::]").contains(first.addr()) ? "localhost" : first.addr();
     String status = "  serf-handler status";
     String serves = "HAProxy serves " + HaproxySetup.text(binds) + ". To check it, run:";
-    return protocol == Mode.HTTP
+    return isHttp.test(first)
         ? List.of("", serves, "  curl http://" + host + ":" + first.port() + "/", status)
         : List.of("", serves, status);
   }

@@ -101,11 +101,20 @@ final class HaproxyUnit {
         text.append(key).append("=\n");
         for (String command : all(key)) {
           text.append(key).append('=').append(command);
+          if (key.equals("ExecStart") && lacksMasterSocket()) {
+            text.append(" -S /run/haproxy-master.sock,mode,600");
+          }
           text.append(LOADS_FILES.matcher(command).matches() ? " -f " + file + "\n" : "\n");
         }
       }
     }
     return SystemFile.of(DROP_IN, text.toString());
+  }
+
+  /** The master socket reaches the old processes after a reload. Debian's unit already has one. */
+  private boolean lacksMasterSocket() {
+    List<String> argv = startCommand();
+    return !argv.contains("-S") && (argv.contains("-Ws") || argv.contains("-W"));
   }
 
   /** Expands {@code ExecStart} as described in systemd.service(5). */

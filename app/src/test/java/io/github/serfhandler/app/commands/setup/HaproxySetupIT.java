@@ -14,7 +14,6 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxySettings;
-import io.github.serfhandler.haproxy.HaproxySettings.Mode;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -226,7 +225,7 @@ class HaproxySetupIT {
     controls.clear();
     output.clear();
     return new HaproxySetup(new Machine(root, true, this::program), settings(), new FakeReadiness())
-        .run(List.of(bind(bind)), Mode.HTTP, EMPTY, isDryRun, output::add);
+        .run(List.of(bind(bind)), HaproxyProtocols.parse(List.of()), EMPTY, isDryRun, output::add);
   }
 
   private Settings settings() {

@@ -1,0 +1,175 @@
+package io.github.serfhandler.haproxy;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.service.DrainTimeout;
+import io.github.serfhandler.service.OpenConnections;
+import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Runs a {@link ConnectionCloser} for each HAProxy file of the daemon, and counts the connections
+ * of this node's load balancers for a drain. Thread-safe.
+ *
+ * <p>Each closer has its own task on the shared threads, so that neither a disk nor a reload delays
+ * it, and so that an old process that hangs delays no update of the servers.
+ */
+public final class ConnectionMonitor {
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+  /** A reload of the settings keeps the closer of each file whose socket is unchanged. */
+  private record Key(Path file, Path socket) {}
+
+  private final System.Logger log;
+  private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
+  private volatile List<Tracked<Optional<Problem>>> problems = List.of();
+  private volatile Map<Key, ConnectionCloser> closers = Map.of();
+
+  /** The files of nginx, and of an HAProxy without a socket. */
+  private volatile List<Renderer> withoutSocket = List.of();
+
+  public ConnectionMonitor(System.Logger log) {
+    this.log = log;
+  }
+
+  /** Starts the tasks, which is possible again after {@link #stop}. */
+  public void start(List<FileSpec> files) {
+    Map<Key, ConnectionCloser> earlier = new HashMap<>(closers);
+    Map<Key, ConnectionCloser> next = new HashMap<>();
+    List<Renderer> others = new ArrayList<>();
+    for (FileSpec file : files) {
+      if (file.live().orElse(null) instanceof HaproxyUpdater updater) {
+        Key key = new Key(file.path(), updater.socketPath());
+        next.put(key, updater.resumeCloser(earlier.remove(key)));
+      } else if (!file.renderer().balancer().isEmpty()) {
+        others.add(file.renderer());
+      }
+    }
+    earlier.values().forEach(closer -> closer.old.close());
+    closers = next;
+    withoutSocket = others;
+    problems =
+        next.entrySet().stream().map(one -> start(one.getKey().file, one.getValue())).toList();
+  }
+
+  private Tracked<Optional<Problem>> start(Path file, ConnectionCloser closer) {
+    Tracked<Optional<Problem>> problem = new Tracked<>(Optional.empty());
+    WorkerThread worker = WorkerThread.shared();
+    workers.add(worker);
+    closer.worker = worker;
+    worker.startWithoutDisk(
+        "connections",
+        () -> {
+          ConnectionCloser.Step step = worker.interruptibly(closer::step);
+          step.done().forEach(line -> log.log(Level.INFO, file + ": " + line));
+          problem.set(problemOf(step, closer.old));
+          return step.again();
+        },
+        log);
+    return problem;
+  }
+
+  private static Optional<Problem> problemOf(ConnectionCloser.Step step, OldProcesses old) {
+    if (!step.failures().isEmpty()) {
+      return Optional.of(
+          Problem.warning(
+                  ProblemCode.CONNECTIONS_UNMANAGED,
+                  "a failover or drain cannot end all of HAProxy's connections")
+              .because(step.failures().get(0))
+              .fix("end the HAProxy process that hangs, or run: systemctl restart haproxy"));
+    } else if (old.dependsOnSessions()) {
+      return Optional.of(
+          Problem.of(
+                  Problem.Severity.NOTE,
+                  ProblemCode.CONNECTIONS_UNMANAGED,
+                  "HAProxy has no master socket that serf-handler can use")
+              .because(
+                  "if serf-handler restarts, it can no longer end the connections from before HAProxy's last reload")
+              .fix(
+                  "start HAProxy with -W -S /run/haproxy-master.sock, and let serf-handler write to that socket"));
+    }
+    return Optional.empty();
+  }
+
+  /** Returns why connections may outlive a failover or a drain timeout. */
+  public List<Problem> problems() {
+    return problems.stream().flatMap(problem -> problem.get().stream()).distinct().toList();
+  }
+
+  /** Returns a note for each service in a file without a socket whose connections should end. */
+  public List<Problem> unmanaged(Snapshot snapshot) {
+    if (withoutSocket.isEmpty()) {
+      return List.of();
+    }
+    List<Problem> notes = new ArrayList<>();
+    ServiceName.instances(snapshot.view())
+        .forEach(
+            (name, instances) -> {
+              String reason = whyUnmanaged(name);
+              if (!reason.isEmpty()
+                  && instances.stream().anyMatch(ConnectionMonitor::needsClosing)) {
+                notes.add(
+                    Problem.of(
+                            Problem.Severity.NOTE,
+                            ProblemCode.CONNECTIONS_UNMANAGED,
+                            "a failover or drain does not end the connections to " + name)
+                        .because(reason)
+                        .fix(
+                            "set socket in HAProxy's entry of files.render, or worker_shutdown_timeout in nginx.conf"));
+              }
+            });
+    return notes;
+  }
+
+  private static boolean needsClosing(Instance instance) {
+    return ServiceMetadata.isActiveStandby(instance.source().metadata().labels().meta())
+        || DrainTimeout.of(instance).isPresent();
+  }
+
+  private String whyUnmanaged(ServiceName service) {
+    return withoutSocket.stream()
+        .filter(file -> file.uses(service))
+        .map(file -> file.balancer() + " has no runtime socket through which to count or end them")
+        .findFirst()
+        .orElse("");
+  }
+
+  /** Counts the connections of this node's load balancers to drained instances. */
+  public OpenConnections remaining(List<Instance> drained) {
+    OpenConnections total = OpenConnections.NONE;
+    for (Instance one : drained) {
+      ServiceName name = new ServiceName(one.source().product(), one.source().service());
+      total = total.plus(OpenConnections.unknown(whyUnmanaged(name)));
+    }
+    try {
+      for (ConnectionCloser closer : closers.values()) {
+        total = total.plus(closer.remaining(drained));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return total.plus(OpenConnections.unknown("serf-handler is stopping or reloading"));
+    }
+    return total;
+  }
+
+  /** Stops the tasks. The sessions with HAProxy's processes stay open. */
+  public void stop() {
+    WorkerThread.closeAll(workers, CLOSE_TIMEOUT);
+    workers.clear();
+  }
+}

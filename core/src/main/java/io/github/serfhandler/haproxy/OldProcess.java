@@ -1,0 +1,83 @@
+package io.github.serfhandler.haproxy;
+
+import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HAProxy process that only finishes its connections after a reload. Thread-safe.
+ *
+ * <p>Such a process runs no checks, and rejects all commands for its servers with "Proxy is
+ * disabled", so its sessions are listed and ended one by one.
+ */
+final class OldProcess {
+  private static final Pattern SESSION =
+      Pattern.compile("(?m)^(0x\\p{XDigit}+): .*? be=(\\S+) srv=(\\S+)");
+
+  /** Keeps a line of commands within HAProxy's buffer. */
+  private static final int SESSIONS_PER_LINE = 100;
+
+  /** Sends commands, which may be separated by semicolons, to one process. */
+  interface Channel {
+    String send(String commands) throws LiveUpdateException, InterruptedException;
+
+    default void close() {}
+  }
+
+  final Channel channel;
+
+  /** The servers by {@link RunningServer#path}, which no longer change; null until needed. */
+  private volatile @Nullable Map<String, RunningServer> servers;
+
+  /** The servers that had sessions at the last reading; null before the first. */
+  private volatile @Nullable Set<RunningServer> connected;
+
+  OldProcess(Channel channel) {
+    this.channel = channel;
+  }
+
+  /** Returns false if the last reading found no session at such a server. */
+  boolean mayHaveSessions(Predicate<RunningServer> isWanted) {
+    Set<RunningServer> known = connected;
+    return known == null || known.stream().anyMatch(isWanted);
+  }
+
+  /** Reads the IDs of the sessions at each server. */
+  Map<RunningServer, List<String>> sessions() throws LiveUpdateException, InterruptedException {
+    Map<String, RunningServer> byPath = servers;
+    if (byPath == null) {
+      byPath = new HashMap<>();
+      for (RunningServer server : RuntimeResponses.servers(channel.send("show servers state"))) {
+        if (!server.isSpare()) {
+          byPath.put(server.path(), server.inOldProcess());
+        }
+      }
+      servers = byPath;
+    }
+    Map<RunningServer, List<String>> sessions = new HashMap<>();
+    Matcher session = SESSION.matcher(channel.send("show sess"));
+    while (session.find()) {
+      RunningServer server = byPath.get(session.group(2) + "/" + session.group(3));
+      if (server != null) {
+        sessions.computeIfAbsent(server, any -> new ArrayList<>()).add(session.group(1));
+      }
+    }
+    connected = Set.copyOf(sessions.keySet());
+    return sessions;
+  }
+
+  /** Ends sessions. Some may have ended already, so only the next reading shows the result. */
+  void end(List<String> sessions) throws LiveUpdateException, InterruptedException {
+    for (int i = 0; i < sessions.size(); i += SESSIONS_PER_LINE) {
+      List<String> some = sessions.subList(i, Math.min(sessions.size(), i + SESSIONS_PER_LINE));
+      String unused = channel.send("shutdown session " + String.join(";shutdown session ", some));
+    }
+  }
+}
