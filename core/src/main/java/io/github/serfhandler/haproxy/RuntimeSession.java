@@ -75,8 +75,9 @@ final class RuntimeSession implements OldProcess.Channel {
       } else if (ready == 0) {
         throw new LiveUpdateException(
             "an HAProxy process does not respond within " + timeout.toMillis() + " ms");
-      } else if (channel.read(part.clear()) < 0
-          || text.length() > RuntimeSocket.MAX_RESPONSE_BYTES) {
+      } else if (text.length() > RuntimeSocket.MAX_RESPONSE_BYTES) {
+        throw new LiveUpdateException("the response of an HAProxy process exceeds 16 MiB");
+      } else if (channel.read(part.clear()) < 0) {
         throw new EOFException();
       }
       text.append(ISO_8859_1.decode(part.flip()));

@@ -3,6 +3,7 @@ package io.github.serfhandler.haproxy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -10,6 +11,7 @@ import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /** Creates and renders snapshots for tests. */
 final class HaproxySnapshots {
@@ -21,7 +23,13 @@ final class HaproxySnapshots {
   }
 
   static Snapshot of(List<Member> members) {
-    Catalog catalog = Catalog.of(members);
+    return of(members, UnaryOperator.identity());
+  }
+
+  /** Creates a snapshot whose services have details that only service records can carry. */
+  static Snapshot of(List<Member> members, UnaryOperator<ServiceRegistration> details) {
+    Catalog tagged = Catalog.of(members);
+    Catalog catalog = tagged.with(tagged.nodes().stream().map(node -> node.with(details)).toList());
     ProductSubscription all = ProductSubscription.of(List.of("shop", "blog"), List.of());
     return new Snapshot("self", catalog, catalog.view(all), Map.of());
   }

@@ -86,4 +86,14 @@ class DrainAckQueryTest {
   void doesNotWaitForNodesThatDoNotSeeTheService() {
     assertThat(ask(false, "shop/web:80", "blog", "", "", "updating hosts")).isEqualTo("ok");
   }
+
+  @Test
+  void addsUpTheConnectionsOfASplitQuery() {
+    String first = new OpenConnections(1, 2, 30, "").response();
+    String second = new OpenConnections(3, 4, 9, "no socket").response();
+    assertThat(OpenConnections.read(DrainAckQuery.merge(List.of(first, "ok", second), 3)))
+        .contains(new OpenConnections(4, 6, 30, "no socket"));
+    assertThat(DrainAckQuery.pending(DrainAckQuery.merge(List.of(first), 2))).isPresent();
+    assertThat(DrainAckQuery.merge(List.of(first, "not yet: x"), 2)).isEqualTo("not yet: x");
+  }
 }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -25,11 +26,13 @@ public final class HaproxyProcess implements AutoCloseable {
   private final Path config;
   private final Path folder;
   private final ChildLog log;
+  private final List<String> options;
 
   @GuardedBy("this")
   private @Nullable GuardedProcess process;
 
-  private HaproxyProcess(Path config, Path folder) {
+  private HaproxyProcess(Path config, Path folder, List<String> options) {
+    this.options = options;
     this.haproxy = find();
     this.config = config;
     this.folder = folder;
@@ -41,9 +44,10 @@ public final class HaproxyProcess implements AutoCloseable {
    *
    * @param config its configuration file, read at each start and reload
    * @param folder an existing folder, for the log
+   * @param options further arguments
    */
-  public static HaproxyProcess start(Path config, Path folder) {
-    HaproxyProcess haproxy = new HaproxyProcess(config, folder);
+  public static HaproxyProcess start(Path config, Path folder, String... options) {
+    HaproxyProcess haproxy = new HaproxyProcess(config, folder, List.of(options));
     haproxy.restart();
     return haproxy;
   }
@@ -104,9 +108,10 @@ public final class HaproxyProcess implements AutoCloseable {
     int loaded = count(LOADED);
     synchronized (this) {
       endProcess();
-      process =
-          GuardedProcess.start(
-              List.of(haproxy.toString(), "-W", "-f", config.toString()), folder, log.file());
+      List<String> argv =
+          new ArrayList<>(List.of(haproxy.toString(), "-W", "-f", config.toString()));
+      argv.addAll(options);
+      process = GuardedProcess.start(argv, folder, log.file());
     }
     log.await("haproxy to listen", () -> isLoaded(loaded));
   }

@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.config.metadata.PublishedMetadata;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -377,6 +378,19 @@ class ServicesTypeTest {
     var service = catalog.nodes().get(0).services().get(0);
     assertThat(service.weight()).isEqualTo(weight);
     assertThat(service.check()).isEqualTo(check);
+  }
+
+  @Test
+  void readsADrainTimeoutFromItsFieldOrTheMetadata() throws IOException {
+    for (String field : List.of("drain_timeout: %s", "meta: {serf_handler_drain_timeout: %s}")) {
+      String settings = "services: [{name: a, " + field + "}]";
+      assertThat(DrainTimeout.of(load(settings.formatted("90s")).get(0).meta()))
+          .contains(Duration.ofSeconds(90));
+      for (String invalid : List.of("25h", "soon")) {
+        assertThatThrownBy(() -> load(settings.formatted(invalid)))
+            .hasMessageContainingAll("drain_timeout", invalid);
+      }
+    }
   }
 
   @Test

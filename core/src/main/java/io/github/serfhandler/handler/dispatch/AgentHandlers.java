@@ -275,6 +275,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    *
    * @param pending returns why a file or program does not yet reflect the state that a query asks
    *     about; empty if all do
+   * @param connections counts the connections that remain to drained instances
    */
   public void answerDrainQueries(
       Function<DrainAckQuery, Reason> pending,

@@ -156,6 +156,17 @@ class CheckRunnerIT {
   }
 
   @Test
+  void advisesAGrpcCheckForAServerThatSpeaksOnlyHttp2() throws Exception {
+    try (RawServer server = new RawServer(RawServer.text("\0\0\0\4\0\0\0\0\0"))) {
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()))
+          .isEqualTo(
+              CheckResult.of(
+                  HealthStatus.CRITICAL,
+                  "the server speaks only HTTP/2; for a gRPC server, use a grpc check instead of http"));
+    }
+  }
+
+  @Test
   void reportsWhatIsNotHttp() throws Exception {
     try (RawServer server = new RawServer(RawServer.text("220 smtp\u001b[31m\r\n"))) {
       CheckResult result = run(CheckKind.HTTP, "http://" + server.endpoint());

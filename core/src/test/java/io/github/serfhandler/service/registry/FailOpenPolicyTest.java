@@ -382,6 +382,33 @@ class FailOpenPolicyTest {
     assertThat(inRotationWhenAllFail()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "5432, true, true, true",
+    "5433, true, true, false",
+    "5432, false, true, false",
+    "5432, true, false, false"
+  })
+  void theReplicasServiceIsAStandbyOnlyOnThePortOfAnActivePrimary(
+      int port, String hasRoles, boolean isPrimaryUp, boolean isStandby) {
+    result = CheckResult.of(CRITICAL, "");
+    services.configure(
+        List.of(
+            LocalService.configured("shop", "db", 5432, null, List.of(), Map.of(), List.of(tcp(1))),
+            LocalService.configured(
+                "shop",
+                "primary",
+                port,
+                null,
+                List.of(),
+                Map.of(ServiceMetadata.ACTIVE_STANDBY, hasRoles),
+                isPrimaryUp ? List.of() : List.of(tcp(1)))));
+    services.adopt(tags);
+    run(5);
+    assertThat(own().service()).isEqualTo("db");
+    assertThat(own().isStandby()).isEqualTo(isStandby);
+  }
+
   @Test
   void aDrainedInstanceIsNoStandby() {
     define(ACTIVE_STANDBY, tcp(1));

@@ -48,6 +48,7 @@ class HaproxySetupIT {
   private final List<String> output = new ArrayList<>();
   private boolean isServing = true;
   private String web = "";
+  private List<String> protocols = List.of();
 
   @BeforeEach
   void installDebian() throws IOException {
@@ -89,6 +90,33 @@ class HaproxySetupIT {
     }
     assertThat(controls).isEmpty();
     assertThat(output).isEmpty();
+  }
+
+  @Test
+  void changesTheProtocolOfOneServiceWithAReload() throws Exception {
+    setUp(web);
+    protocols = List.of("web=grpc", "tcp");
+    assertThat(setUp(web)).isTrue();
+    assertThat(controls).containsExactly("reload serf-handler");
+    assertThat(daemonText()).contains("mode http", "proto h2");
+    assertThat(setUp(web)).isFalse();
+  }
+
+  @Test
+  void rejectsAnUnknownProtocolAndOneWithoutABind() {
+    protocols = List.of("web=h2");
+    assertThatThrownBy(() -> setUp(web)).hasMessageContainingAll("--protocol", "h2", "grpc");
+    protocols = List.of("rpc=grpc");
+    assertThatThrownBy(() -> setUp(web)).hasMessageContainingAll("rpc", "no --bind");
+  }
+
+  @Test
+  void addsAMasterSocketOnlyIfTheUnitHasNone() throws Exception {
+    setUp(web);
+    assertThat(path(HaproxyUnit.DROP_IN)).content().doesNotContain(" -S ");
+    write("/etc/default/haproxy", "EXTRAOPTS=\n");
+    setUp(web);
+    assertThat(path(HaproxyUnit.DROP_IN)).content().containsOnlyOnce(" -S ");
   }
 
   @Test
@@ -225,7 +253,7 @@ class HaproxySetupIT {
     controls.clear();
     output.clear();
     return new HaproxySetup(new Machine(root, true, this::program), settings(), new FakeReadiness())
-        .run(List.of(bind(bind)), HaproxyProtocols.parse(List.of()), EMPTY, isDryRun, output::add);
+        .run(List.of(bind(bind)), HaproxyProtocols.parse(protocols), EMPTY, isDryRun, output::add);
   }
 
   private Settings settings() {
