@@ -2,6 +2,8 @@ package io.github.serfhandler.haproxy;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.files.LiveUpdate.DeniedException;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
@@ -33,21 +35,12 @@ final class ConnectionCloser {
   private static final long BUSY_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long IDLE_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /**
-   * The result of an update of HAProxy's servers.
-   *
-   * @param actual HAProxy's servers before the last commands of the update
-   * @param graceful the options, if connections to lost machines are to be closed
-   */
-  record Servers(
+  /** The arguments of the last {@link #update}, with the names of the generated backends. */
+  private record Servers(
       Snapshot snapshot,
-      List<Backend> desired,
+      Set<String> backends,
       List<RunningServer> actual,
-      Optional<GracefulOptions> graceful) {
-    Set<String> backends() {
-      return desired.stream().map(Backend::name).collect(Collectors.toSet());
-    }
-  }
+      GracefulOptions options) {}
 
   /**
    * The result of a step.
@@ -70,7 +63,8 @@ final class ConnectionCloser {
   private final LongSupplier nanoTime;
   private final ConnectionPolicy policy = new ConnectionPolicy();
   private final LostServers lost = new LostServers(LostServers.backgroundProbe());
-  private volatile @Nullable Servers servers;
+  private volatile Servers servers =
+      new Servers(Snapshot.of(View.EMPTY), Set.of(), List.of(), GracefulOptions.UNKNOWN);
 
   /** Runs the steps in the daemon; null if each update must run one itself. */
   volatile @Nullable WorkerThread worker;
@@ -81,10 +75,20 @@ final class ConnectionCloser {
     this.nanoTime = nanoTime;
   }
 
-  /** Takes the servers after an update. Does not block. */
-  void update(Servers updated) {
-    policy.update(updated.snapshot, updated.desired, nanoTime.getAsLong());
-    servers = updated;
+  /**
+   * Takes the result of an update of HAProxy's servers. Does not block.
+   *
+   * @param actual HAProxy's servers before the last commands of the update
+   * @param options decide whether the connections to lost machines end
+   */
+  void update(
+      Snapshot snapshot,
+      List<Backend> desired,
+      List<RunningServer> actual,
+      GracefulOptions options) {
+    policy.update(snapshot, desired, nanoTime.getAsLong());
+    Set<String> backends = desired.stream().map(Backend::name).collect(Collectors.toSet());
+    servers = new Servers(snapshot, backends, actual, options);
     Optional.ofNullable(worker).ifPresent(WorkerThread::signal);
   }
 
@@ -92,18 +96,17 @@ final class ConnectionCloser {
   synchronized Step step() throws InterruptedException {
     boolean isContested = policy.probe();
     Servers latest = servers;
-    if (latest == null) {
-      return new Step(WorkerThread.NEVER, List.of(), List.of());
-    }
+
     List<String> done = new ArrayList<>();
     List<String> failures = new ArrayList<>();
     long now = nanoTime.getAsLong();
-    Set<String> backends = latest.backends();
     Predicate<RunningServer> mayBeLost =
-        latest.graceful.isPresent() ? LostServers.withoutLiveNode(latest.snapshot) : one -> false;
+        latest.options.setsKeepalive()
+            ? LostServers.withoutLiveNode(latest.snapshot)
+            : one -> false;
     Predicate<RunningServer> isWatched =
         one ->
-            backends.contains(one.backend())
+            latest.backends.contains(one.backend())
                 && !one.isSpare()
                 && (policy.timeLeft(one, now).isPresent() || mayBeLost.test(one));
     List<RunningServer> watched = latest.actual.stream().filter(isWatched).toList();
@@ -113,14 +116,9 @@ final class ConnectionCloser {
       attempt(() -> markSilentServersDown(watched), failures);
       attempt(() -> found.addAll(inCurrentProcess(isWatched)), failures);
     }
-    found.addAll(
-        inOldProcesses(process -> process.mayHaveSessions(isWatched), isWatched, failures));
+    found.addAll(inOldProcesses(isWatched, failures));
     List<RunningServer> connected = found.stream().map(Connections::server).toList();
-    List<RunningServer> gone =
-        latest
-            .graceful
-            .map(options -> lost.find(latest.snapshot, connected, options, now))
-            .orElse(List.of());
+    List<RunningServer> gone = lost.find(latest.snapshot, connected, latest.options, now);
 
     boolean mayGetConnections = watched.stream().anyMatch(one -> !one.isMaint());
     long again = old.hasSessions() || mayGetConnections ? IDLE_NANOS : WorkerThread.NEVER;
@@ -150,13 +148,9 @@ final class ConnectionCloser {
   /** Counts the connections to instances that their node has drained. */
   OpenConnections remaining(List<Instance> drained) throws InterruptedException {
     long now = nanoTime.getAsLong();
-    Set<Target> targets =
-        drained.stream().map(Target::of).collect(Collectors.toCollection(HashSet::new));
-    Servers latest = servers;
-    if (latest != null) {
-      Set<String> backends = latest.backends(); // Another file may share this HAProxy.
-      targets.removeIf(target -> !backends.contains(target.backend()));
-    }
+    Set<Target> targets = new HashSet<>(drained.stream().map(Target::of).toList());
+    // Another file may share this HAProxy.
+    targets.removeIf(target -> !servers.backends.contains(target.backend()));
     if (targets.isEmpty()) {
       return OpenConnections.NONE;
     }
@@ -165,20 +159,13 @@ final class ConnectionCloser {
     List<String> failures = new ArrayList<>();
     List<Connections> found = new ArrayList<>();
     attempt(() -> found.addAll(inCurrentProcess(isDrained)), failures);
-    found.addAll(inOldProcesses(process -> true, isDrained, failures));
+    found.addAll(inOldProcesses(isDrained, failures));
     OpenConnections total = OpenConnections.unknown(failures.stream().findFirst().orElse(""));
     for (Connections one : found) {
-      Optional<Long> left = policy.drainLeft(one.server, now);
-      total =
-          total.plus(
-              left.isPresent()
-                  ? new OpenConnections(
-                      0, one.count, Duration.ofNanos(left.get()).toSeconds() + 1, "")
-                  : new OpenConnections(one.count, 0, 0, ""));
+      Optional<Duration> left = policy.drainLeft(one.server, now).map(Duration::ofNanos);
+      total = total.plus(OpenConnections.of(one.count, left));
     }
-    if (total.closing() > 0) {
-      Optional.ofNullable(worker).ifPresent(WorkerThread::signal);
-    }
+    Optional.ofNullable(worker).ifPresent(WorkerThread::signal); // A timeout may have started.
     return total;
   }
 
@@ -196,16 +183,14 @@ final class ConnectionCloser {
     return found;
   }
 
-  private List<Connections> inOldProcesses(
-      Predicate<OldProcess> needsReading, Predicate<RunningServer> isWanted, List<String> failures)
+  private List<Connections> inOldProcesses(Predicate<RunningServer> isWanted, List<String> failures)
       throws InterruptedException {
     List<OldProcess> processes = new ArrayList<>();
     attempt(() -> processes.addAll(old.find(/* mayHold= */ worker != null)), failures);
     List<Connections> found = new ArrayList<>();
-    for (OldProcess process : processes.stream().filter(needsReading).toList()) {
+    for (OldProcess process : processes) {
       Map<RunningServer, List<String>> sessions = new HashMap<>();
-      attempt(() -> sessions.putAll(process.sessions()), failures);
-      sessions.keySet().removeIf(isWanted.negate());
+      attempt(() -> sessions.putAll(process.sessions(isWanted)), failures);
       sessions.forEach(
           (server, ids) -> found.add(new Connections(server, ids.size(), () -> process.end(ids))));
     }
@@ -215,8 +200,8 @@ final class ConnectionCloser {
   private static void attempt(Action action, List<String> failures) throws InterruptedException {
     try {
       action.run();
-    } catch (NotRunningException | NoSocketException e) {
-      // A process that has exited has no connections, and the file's group reports it.
+    } catch (NotRunningException | NoSocketException | DeniedException e) {
+      // The file's group reports these errors.
     } catch (LiveUpdateException e) {
       failures.add(String.valueOf(e.getMessage()));
     }

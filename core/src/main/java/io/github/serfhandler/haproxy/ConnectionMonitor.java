@@ -1,14 +1,12 @@
 package io.github.serfhandler.haproxy;
 
 import io.github.serfhandler.catalog.Instance;
-import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.OpenConnections;
 import io.github.serfhandler.util.Tracked;
 import io.github.serfhandler.util.WorkerThread;
@@ -94,10 +92,7 @@ public final class ConnectionMonitor {
               .fix("end the HAProxy process that hangs, or run: systemctl restart haproxy"));
     } else if (old.dependsOnSessions()) {
       return Optional.of(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.CONNECTIONS_UNMANAGED,
-                  "HAProxy has no master socket that serf-handler can use")
+          note("HAProxy has no master socket that serf-handler can use")
               .because(
                   "if serf-handler restarts, it can no longer end the connections from before HAProxy's last reload")
               .fix(
@@ -111,34 +106,23 @@ public final class ConnectionMonitor {
     return problems.stream().flatMap(problem -> problem.get().stream()).distinct().toList();
   }
 
-  /** Returns a note for each service in a file without a socket whose connections should end. */
-  public List<Problem> unmanaged(Snapshot snapshot) {
-    if (withoutSocket.isEmpty()) {
-      return List.of();
+  /** Returns a note if a file's HAProxy has an active/standby service, but no socket. */
+  public static Optional<Problem> missingSocket(FileSpec file, Snapshot snapshot) {
+    if (file.live().isPresent() || !(file.renderer() instanceof HaproxyRenderer)) {
+      return Optional.empty();
     }
-    List<Problem> notes = new ArrayList<>();
-    ServiceName.instances(snapshot.view())
-        .forEach(
-            (name, instances) -> {
-              String reason = whyUnmanaged(name);
-              if (!reason.isEmpty()
-                  && instances.stream().anyMatch(ConnectionMonitor::needsClosing)) {
-                notes.add(
-                    Problem.of(
-                            Problem.Severity.NOTE,
-                            ProblemCode.CONNECTIONS_UNMANAGED,
-                            "a failover or drain does not end the connections to " + name)
-                        .because(reason)
-                        .fix(
-                            "set socket in HAProxy's entry of files.render, or worker_shutdown_timeout in nginx.conf"));
-              }
-            });
-    return notes;
+    return ServiceName.instances(snapshot.view()).entrySet().stream()
+        .filter(service -> file.renderer().uses(service.getKey()))
+        .map(service -> Backend.of(service.getKey(), service.getValue(), snapshot))
+        .filter(backend -> backend.servers().stream().anyMatch(Backend.Server::isActive))
+        .map(
+            backend -> note("a failover of " + backend.service() + " will not end its connections"))
+        .map(note -> note.fix("set socket in HAProxy's entry of files.render"))
+        .findFirst();
   }
 
-  private static boolean needsClosing(Instance instance) {
-    return ServiceMetadata.isActiveStandby(instance.source().metadata().labels().meta())
-        || DrainTimeout.of(instance).isPresent();
+  private static Problem note(String text) {
+    return Problem.of(Problem.Severity.NOTE, ProblemCode.CONNECTIONS_UNMANAGED, text);
   }
 
   private String whyUnmanaged(ServiceName service) {

@@ -23,6 +23,9 @@ import java.util.regex.Pattern;
  * @param defaults the result of {@link UserDefaults#read}
  */
 record GracefulOptions(Optional<List<String>> defaults) {
+  /** Changes nothing that the user may have chosen. */
+  static final GracefulOptions UNKNOWN = new GracefulOptions(Optional.empty());
+
   /** The timeouts in the haproxy.cfg of Debian and Ubuntu, which the user has not chosen. */
   private static final List<String> PACKAGED =
       List.of("timeout connect 5000", "timeout client 50000", "timeout server 50000");

@@ -126,8 +126,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** Whether the settings allow ejection, and the user's defaults do not take precedence. */
   private volatile boolean isEjecting;
 
-  /** The options for the user's defaults; null before the first {@link #update}. */
-  private volatile @Nullable GracefulOptions options;
+  /** The options for the user's defaults. */
+  private volatile GracefulOptions options = GracefulOptions.UNKNOWN;
 
   /** When {@link #update} last completed. */
   private volatile long updatedAt;
@@ -324,7 +324,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     String state;
     List<RunningServer> actual;
     UpdatePlan plan;
-    boolean mayMarkDown = options != null && options.allowsMarkingDown();
+    boolean mayMarkDown = options.allowsMarkingDown();
     long waitedMillis = 0;
     do {
       state = socket.send("show servers state");
@@ -359,8 +359,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     ejected.remember(plan.ejected);
     rememberDraining(plan);
     lastPlan = plan;
-    Optional<GracefulOptions> graceful = Optional.ofNullable(defaults.isPresent() ? options : null);
-    closer.update(new ConnectionCloser.Servers(snapshot, desired, actual, graceful));
+    closer.update(
+        snapshot, desired, actual, defaults.isEmpty() ? GracefulOptions.UNKNOWN : options);
     return new Servers(snapshot, desired, state, actual, plan, done);
   }
 

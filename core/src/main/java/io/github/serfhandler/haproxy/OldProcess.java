@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,21 +37,16 @@ final class OldProcess {
   /** The servers by {@link RunningServer#path}, which no longer change; null until needed. */
   private volatile @Nullable Map<String, RunningServer> servers;
 
-  /** The servers that had sessions at the last reading; null before the first. */
-  private volatile @Nullable Set<RunningServer> connected;
+  /** The servers of the last reading, if it found no session at them. */
+  private volatile Set<RunningServer> idle = Set.of();
 
   OldProcess(Channel channel) {
     this.channel = channel;
   }
 
-  /** Returns false if the last reading found no session at such a server. */
-  boolean mayHaveSessions(Predicate<RunningServer> isWanted) {
-    Set<RunningServer> known = connected;
-    return known == null || known.stream().anyMatch(isWanted);
-  }
-
-  /** Reads the IDs of the sessions at each server. */
-  Map<RunningServer, List<String>> sessions() throws LiveUpdateException, InterruptedException {
+  /** Returns the IDs of the sessions at some servers. */
+  Map<RunningServer, List<String>> sessions(Predicate<RunningServer> isWanted)
+      throws LiveUpdateException, InterruptedException {
     Map<String, RunningServer> byPath = servers;
     if (byPath == null) {
       byPath = new HashMap<>();
@@ -62,14 +58,19 @@ final class OldProcess {
       servers = byPath;
     }
     Map<RunningServer, List<String>> sessions = new HashMap<>();
+    Set<RunningServer> wanted =
+        byPath.values().stream().filter(isWanted).collect(Collectors.toSet());
+    if (idle.containsAll(wanted)) {
+      return sessions;
+    }
     Matcher session = SESSION.matcher(channel.send("show sess"));
     while (session.find()) {
       RunningServer server = byPath.get(session.group(2) + "/" + session.group(3));
-      if (server != null) {
+      if (server != null && wanted.contains(server)) {
         sessions.computeIfAbsent(server, any -> new ArrayList<>()).add(session.group(1));
       }
     }
-    connected = Set.copyOf(sessions.keySet());
+    idle = sessions.isEmpty() ? wanted : Set.of();
     return sessions;
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.service;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.problem.legacy.ResponseToken;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,6 +21,12 @@ public record OpenConnections(long lasting, long closing, long seconds, String u
   private static final String PREFIX = ResponseToken.OK + "\nconnections: ";
   private static final Pattern RESPONSE =
       Pattern.compile(PREFIX + "(\\d{1,9}) (\\d{1,9}) (\\d{1,5}) ([^\n]*)");
+
+  /** Returns connections that will be ended after some time, or never. */
+  public static OpenConnections of(int count, Optional<Duration> left) {
+    return left.map(time -> new OpenConnections(0, count, time.toSeconds() + 1, ""))
+        .orElse(new OpenConnections(count, 0, 0, ""));
+  }
 
   /** Returns the result of a load balancer that cannot count its connections. */
   public static OpenConnections unknown(String reason) {

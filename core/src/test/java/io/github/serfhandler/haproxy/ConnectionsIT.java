@@ -9,10 +9,8 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
-import io.github.serfhandler.render.NginxRenderer;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.OpenConnections;
@@ -259,14 +257,15 @@ class ConnectionsIT {
 
   @Test
   void saysThatALoadBalancerWithoutASocketEndsNoConnections() {
-    monitor.start(List.of(FileSpec.of(dir.resolve("cfg"), new NginxRenderer()).build()));
+    FileSpec file =
+        FileSpec.of(dir.resolve("cfg"), new HaproxyRenderer(HaproxySettings.builder().build()))
+            .build();
+    monitor.start(List.of(file));
     snapshot = snapshot(State.DRAINED, State.UP);
-    assertThat(remaining().uncounted()).contains("nginx has no runtime socket");
-    assertThat(monitor.unmanaged(snapshot))
-        .extracting(Problem::code)
-        .containsExactly(ProblemCode.CONNECTIONS_UNMANAGED);
+    assertThat(remaining().uncounted()).contains("HAProxy has no runtime socket");
+    assertThat(ConnectionMonitor.missingSocket(file, snapshot)).isPresent();
     meta = Map.of();
-    assertThat(monitor.unmanaged(snapshot(State.UP))).isEmpty();
+    assertThat(ConnectionMonitor.missingSocket(file, snapshot(State.UP))).isEmpty();
   }
 
   private HaproxySettings settings() {

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Scanner;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -182,16 +183,16 @@ class ProtocolsIT {
     start(settings);
     HaproxyUpdater updater = new HaproxyUpdater(settings, Duration.ofSeconds(30), time::get);
     assertThat(updater.update(snapshot()).needsReload()).isFalse();
-    String success = SETTINGS_FRAME + "\0\0\1\1\5\0\0\0\1\u0088"; // HEADERS with status 200.
+
     for (int second = 0; second < 70; second++) {
       for (int call = 0; call < 3 && second < 20; call++) {
-        assertThat(request("").respond(success)).isTrue();
+        completeCall();
       }
       for (int call = 0; call < (second == 20 ? 30 : second >= 50 ? 3 : 0); call++) {
         request("").server().getOutputStream().write(SETTINGS_FRAME.getBytes(ISO_8859_1));
       }
       if (second == 49) {
-        assertThat(request("").respond(success)).isTrue();
+        completeCall();
       }
       time.addAndGet(Duration.ofSeconds(1).toNanos());
       assertThat(updater.pollRequests().needsUpdate()).isFalse();
@@ -202,6 +203,16 @@ class ProtocolsIT {
     assertThat(updater.problems())
         .extracting(Problem::code)
         .containsExactly(ProblemCode.REQUESTS_FAILING);
+  }
+
+  private void completeCall() throws IOException {
+    HeldConnection call = request("");
+    call.server().getOutputStream().write(SETTINGS_FRAME.getBytes(ISO_8859_1));
+    String headers = "\1\5\0\0\0\1"; // The type, flags and stream of a HEADERS frame.
+    assertThat(
+            new Scanner(call.server().getInputStream(), ISO_8859_1).findWithinHorizon(headers, 0))
+        .isNotNull();
+    assertThat(call.respond("\0\0\1" + headers + "\u0088")).isTrue(); // Status 200.
   }
 
   private HaproxySettings settings(Mode mode, String timeouts) throws IOException {

@@ -47,7 +47,6 @@ final class Modules {
     SourceModule sources = modules.add(new SourceModule(context, config));
     modules.add(new MetadataModule(context, config, replication.exchange.local()));
     modules.add(new RequestModule(context));
-    modules.add(new ConnectionModule(context));
     modules.add(new SuspectModule(context, config.replica, handlers.handlers.queries()));
     modules.add(new QueryModule(context, handlers.handlers, files.files));
     config.replica.addListener(context.state().network());
@@ -71,7 +70,6 @@ final class Modules {
     modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, List.of()));
     modules.add(new RequestModule(context));
-    modules.add(new ConnectionModule(context));
     NetworkModule network = modules.add(NetworkModule.withoutEvents(context, files));
     modules.add(new HistoryModule(network, Optional.empty()));
     modules.add(new ClusterModule(context, files.files, Optional.empty(), PeerMessages.none()));

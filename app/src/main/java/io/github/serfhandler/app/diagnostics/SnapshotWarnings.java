@@ -17,6 +17,7 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.haproxy.ConnectionMonitor;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
@@ -339,20 +340,21 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       String origin = String.valueOf(settings.origin(SettingsTable.USES));
       checkService(origin, name.product(), name.service(), true, snapshot);
     }
-    List<Problem> omitted = new ArrayList<>();
+    List<Problem> notes = new ArrayList<>();
     for (FileSpec file : files) {
       String origin = SafeText.escape(file.path().toString());
       List<String> ofFile = file.renderer().warnings(snapshot);
       ofFile.forEach(warning -> warn("%s: %s", origin, warning));
       file.renderer().inputWarnings().forEach(text -> warn("%s", SafeText.escape(text)));
       if (!ofFile.isEmpty()) {
-        omitted.add(
+        notes.add(
             Problem.of(
                     Problem.Severity.NOTE,
                     ProblemCode.SERVICES_OMITTED,
                     origin + " may omit services")
                 .because(Names.of(ofFile, "; ", 1)));
       }
+      ConnectionMonitor.missingSocket(file, snapshot).ifPresent(notes::add);
       for (String name : new TreeSet<>(file.renderer().requested())) {
         String[] parts = name.split("/", 2);
         if (parts.length == 2) {
@@ -362,7 +364,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         }
       }
     }
-    omissions.set(List.copyOf(omitted));
+    omissions.set(List.copyOf(notes));
   }
 
   /** Warns about a key that looks misspelt. Any other missing key may be published later. */

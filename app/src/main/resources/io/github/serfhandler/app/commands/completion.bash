@@ -228,7 +228,7 @@ _serf_handler() {
 ||help|;haproxy;
 |haproxy|help haproxy|;setup;
 |haproxy setup|;--bind=;NAMES
-|haproxy setup|;--protocol=;http tcp
+|haproxy setup|;--protocol=;http tcp grpc
 |haproxy setup|;--dry-run;
 ||help|;dns;
 |dns|help dns|;setup;

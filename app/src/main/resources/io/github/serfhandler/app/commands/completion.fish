@@ -221,7 +221,7 @@ complete -c serf-handler -n '__serf_handler_typed "watch" "help watch"' -a store
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a haproxy -d 'sets up HAProxy on this machine as a load balancer'
 complete -c serf-handler -n '__serf_handler_typed "haproxy" "help haproxy"' -a setup -d 'configures HAProxy to balance requests over the instances of services'
 complete -c serf-handler -n '__serf_handler_typed "haproxy setup"' -l bind -x -a '(__serf_handler_names)' -d 'service and the address at which HAProxy accepts its requests; may be repeated'
-complete -c serf-handler -n '__serf_handler_typed "haproxy setup"' -l protocol -x -a 'http tcp' -d 'protocol of the services (default http)'
+complete -c serf-handler -n '__serf_handler_typed "haproxy setup"' -l protocol -x -a 'http tcp grpc' -d 'protocol of all services or, as SERVICE=PROTOCOL, of one; may be repeated (default http)'
 complete -c serf-handler -n '__serf_handler_typed "haproxy setup"' -l dry-run -d 'validate and print the changes, without making them'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a dns -d 'helps to set up DNS forwarding on this machine'
 complete -c serf-handler -n '__serf_handler_typed "dns" "help dns"' -a setup -d 'prints the resolver configuration for forwarding DNS queries to serf-handler'

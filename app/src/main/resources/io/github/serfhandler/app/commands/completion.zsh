@@ -421,7 +421,7 @@ _serf-handler() {
   [[ $command == ('haproxy setup') ]] &&
     flags+=('*--bind=[service and the address at which HAProxy accepts its requests; may be repeated]:SERVICE=ADDR\:PORT:_serf_handler_names')
   [[ $command == ('haproxy setup') ]] &&
-    flags+=('*--protocol=[protocol of the services (default http)]:http|tcp:(http tcp)')
+    flags+=('*--protocol=[protocol of all services or, as SERVICE=PROTOCOL, of one; may be repeated (default http)]:http|tcp|grpc:(http tcp grpc)')
   [[ $command == ('haproxy setup') ]] &&
     flags+=('*--dry-run[validate and print the changes, without making them]')
   [[ $command == (''|'help') ]] &&

@@ -2,15 +2,17 @@ package io.github.serfhandler.app.commands.setup;
 
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxySettings.Mode;
 import io.github.serfhandler.haproxy.HaproxySettings.ServiceSettings;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.Names;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The {@code --protocol} values of {@code haproxy setup}. Immutable.
@@ -46,21 +48,19 @@ record HaproxyProtocols(Mode usual, Map<String, Mode> own) {
   /** Returns the settings of the services with their own protocol, each of which needs a bind. */
   Map<ServiceName, ServiceSettings> services(List<Bind> binds) {
     Map<ServiceName, ServiceSettings> services = new HashMap<>();
-    for (String typed : own.keySet()) {
-      List<ServiceName> names =
-          binds.stream()
-              .map(Bind::service)
-              .filter(name -> typed.equals(name.service()) || typed.equals(name.toString()))
-              .toList();
-      if (names.isEmpty()) {
-        throw new UsageException(
-            "--protocol names the service %s, which has no --bind; correct the name, or add a bind"
-                .formatted(SafeText.quote(typed)));
-      }
-      for (ServiceName name : names) {
+    Set<String> unbound = new TreeSet<>(own.keySet());
+    for (ServiceName name : binds.stream().map(Bind::service).toList()) {
+      if (own.containsKey(name.service()) || own.containsKey(name.toString())) {
+        unbound.removeAll(List.of(name.service(), name.toString()));
         services.put(
             name, new ServiceSettings(Optional.of(of(name)), Optional.empty(), Optional.empty()));
       }
+    }
+    if (!unbound.isEmpty()) {
+      throw new UsageException(
+          "--protocol: there is no --bind for "
+              + Names.of(unbound)
+              + "; correct the name, or add a bind");
     }
     return services;
   }

@@ -28,9 +28,9 @@ public final class HaproxySetupCommand {
   private static final Setting<List<String>> PROTOCOL =
       Setting.option(
           "--protocol",
-          ValueTypes.texts("[SERVICE=]NAME", ","),
+          ValueTypes.texts("http|tcp|grpc", ","),
           "http",
-          "http, tcp or grpc, for all services or for one; may be repeated");
+          "protocol of all services or, as SERVICE=PROTOCOL, of one; may be repeated");
   private static final Setting<Boolean> DRY_RUN =
       Setting.ofSwitch("--dry-run", "validate and print the changes, without making them");
 
