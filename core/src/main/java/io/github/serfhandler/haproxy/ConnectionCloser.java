@@ -62,7 +62,7 @@ final class ConnectionCloser {
   private final RuntimeSocket socket;
   private final LongSupplier nanoTime;
   private final ConnectionPolicy policy = new ConnectionPolicy();
-  private final LostServers lost = new LostServers(LostServers.backgroundProbe());
+  private final LostServers lost = new LostServers(LostServers::connect);
   private volatile Servers servers =
       new Servers(Snapshot.of(View.EMPTY), Set.of(), List.of(), GracefulOptions.UNKNOWN);
 
@@ -130,9 +130,11 @@ final class ConnectionCloser {
         attempt(one.end, failures);
         done.add("shutdown sessions server %s: %d open".formatted(one.server.path(), one.count));
       }
-      again = Math.min(again, left == 0 || lost.isProbing() ? BUSY_NANOS : left);
+      again = Math.min(again, left == 0 ? BUSY_NANOS : left);
     }
-    return new Step(isContested || !failures.isEmpty() ? BUSY_NANOS : again, done, failures);
+    boolean isBusy = (worker != null && lost.probe()) || isContested || !failures.isEmpty();
+    long elapsed = Math.min(BUSY_NANOS, nanoTime.getAsLong() - now);
+    return new Step(isBusy ? BUSY_NANOS - elapsed : again, done, failures);
   }
 
   /** HAProxy's own check returns such a server to rotation if it responds again. */

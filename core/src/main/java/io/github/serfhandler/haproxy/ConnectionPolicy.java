@@ -64,9 +64,12 @@ final class ConnectionPolicy {
     Map<String, Map<Target, Backend.Server>> found = new HashMap<>();
     Set<Target> drained = new HashSet<>();
     for (Backend backend : backends) {
+      boolean hasRoles = backend.servers().stream().anyMatch(Backend.Server::isActive);
       for (Backend.Server server : backend.servers()) {
         Instance instance = server.instance();
-        if (server.isActive() && snapshot.verdict(instance).status() == Verdict.Status.ALIVE) {
+        if (hasRoles
+            && !server.down()
+            && snapshot.verdict(instance).status() == Verdict.Status.ALIVE) {
           found
               .computeIfAbsent(backend.name(), any -> new HashMap<>())
               .put(Target.of(instance), server);

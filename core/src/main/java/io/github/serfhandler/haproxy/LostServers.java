@@ -3,10 +3,8 @@ package io.github.serfhandler.haproxy;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
-import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -16,10 +14,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Finds the servers whose remaining connections wait for a lost machine. Not thread-safe.
@@ -36,64 +33,57 @@ final class LostServers {
   /** Long enough for TCP keepalive to act first, which lets HAProxy send a GET again. */
   static final Duration SILENCE = Duration.ofSeconds(12);
 
-  /** Shorter than the interval of updates, each of which starts the next probe. */
+  /** Shorter than the interval of the probes. */
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(900);
 
   static final Set<String> SILENT = Set.of(ConnectProbe.NO_ANSWER, "no route to host");
 
-  /** Connects to endpoints, and completes with the reasons of those that fail. */
-  interface Probe
-      extends Function<Set<InetSocketAddress>, CompletableFuture<Map<InetSocketAddress, String>>> {}
-
   /** The last times at which a server may have responded, and may have been given a request. */
   private record Suspect(long responded, long used) {}
 
-  private final Probe probe;
+  /** Connects to endpoints, and returns the reasons of those that fail. */
+  private final Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> connect;
+
   private Map<String, Suspect> suspects = Map.of();
-  private CompletableFuture<Map<InetSocketAddress, String>> round =
-      CompletableFuture.completedFuture(Map.of());
+  private final Set<InetSocketAddress> toProbe = new HashSet<>();
+  private Map<InetSocketAddress, String> failures = Map.of();
 
-  LostServers(Probe probe) {
-    this.probe = probe;
+  LostServers(Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> connect) {
+    this.connect = connect;
   }
 
-  /** Returns a probe with a thread of its own, so that it does not delay updates. */
-  static Probe backgroundProbe() {
-    Executor executor = WorkerThread.executor("files-probe", 1);
-    return endpoints -> {
-      Map<InetSocketAddress, InetSocketAddress> keyed = new HashMap<>();
-      endpoints.forEach(endpoint -> keyed.put(endpoint, endpoint));
-      return CompletableFuture.supplyAsync(
-          () -> ConnectProbe.failures(keyed, PROBE_TIMEOUT), executor);
-    };
+  /** Connects over the network, for up to a second. */
+  static Map<InetSocketAddress, String> connect(Set<InetSocketAddress> endpoints) {
+    return ConnectProbe.failures(
+        endpoints.stream().collect(Collectors.toMap(one -> one, one -> one)), PROBE_TIMEOUT);
   }
 
-  /** Returns whether a server is being probed, so that {@link #find} is due every second. */
-  boolean isProbing() {
-    return !suspects.isEmpty();
+  /** Probes the suspects, and returns whether there are any, so that {@link #find} is due again. */
+  boolean probe() {
+    // A probe that throws, for example for lack of file descriptors, proves no silence.
+    failures = Map.of();
+    if (!toProbe.isEmpty()) {
+      failures = connect.apply(toProbe);
+    }
+    return !toProbe.isEmpty();
   }
 
   /**
-   * Returns the servers whose connections must be closed now, and starts the next probe.
+   * Returns the servers whose connections must be closed now, according to the last probe.
    *
    * @param connected the generated servers that have connections
    */
   List<RunningServer> find(
       Snapshot snapshot, List<RunningServer> connected, GracefulOptions options, long now) {
-    if (!round.isDone()) {
-      return List.of();
-    }
-    // A probe that could not run, for example for lack of file descriptors, proves no silence.
-    Map<InetSocketAddress, String> failures =
-        round.whenComplete((all, e) -> OutOfMemory.record(e)).exceptionally(e -> Map.of()).join();
+    toProbe.clear();
     Map<RunningServer, List<InetSocketAddress>> targets = targets(snapshot, connected);
-    if (targets.isEmpty() || !options.setsKeepalive()) {
+    if (!options.setsKeepalive()) {
       suspects = Map.of();
       return List.of();
     }
     long connecting = options.connectTimeout().plusSeconds(1).toNanos();
     Map<String, Suspect> next = new HashMap<>();
-    Set<InetSocketAddress> all = new HashSet<>();
+
     List<RunningServer> lost = new ArrayList<>();
     targets.forEach(
         (server, endpoints) -> {
@@ -106,11 +96,11 @@ final class LostServers {
             lost.add(server);
           } else {
             next.put(server.key(), new Suspect(responded, used));
-            all.addAll(endpoints);
+            toProbe.addAll(endpoints);
           }
         });
     suspects = next;
-    round = probe.apply(all);
+
     return lost;
   }
 

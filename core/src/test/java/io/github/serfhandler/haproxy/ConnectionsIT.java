@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
@@ -143,6 +144,20 @@ class ConnectionsIT {
     apply(State.NODE_FAILED, State.UP);
     awaitEnd(former);
     assertThat(connect(1).isOpen()).isTrue();
+  }
+
+  @Test
+  void treatsAHealthyInstanceThatLacksTheSettingAsActive() throws Exception {
+    List<HeldConnection> held = connectAroundAReload(start(true, true, State.UP));
+    snapshot =
+        HaproxySnapshots.of(
+            snapshot(State.UP, State.UP).nodes().stream().map(Node::member).toList(),
+            one ->
+                one.port() == servers.get(0).getLocalPort()
+                    ? one
+                    : one.with(new InstanceMetadata(new ServiceMetadata(List.of(), ROLES))));
+    settle();
+    assertThat(held).allMatch(HeldConnection::isOpen);
   }
 
   @Test

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -95,9 +94,7 @@ class LostServersTest {
 
   /** Returns the second in which the server is found lost. */
   private int lostAt() {
-    LostServers lost =
-        new LostServers(
-            endpoints -> CompletableFuture.completedFuture(endpoints).thenApply(this::failures));
+    LostServers lost = new LostServers(this::failures);
     for (second = 0; second < 100; second++) {
       List<RunningServer> servers = List.of(serverAtSecond.apply(second));
       if (!lost.find(
@@ -107,6 +104,11 @@ class LostServersTest {
               Duration.ofSeconds(second).toNanos())
           .isEmpty()) {
         return second;
+      }
+      try {
+        boolean unused = lost.probe();
+      } catch (RuntimeException e) {
+        // The daemon logs this, and runs the next step after a second.
       }
     }
     return NEVER;

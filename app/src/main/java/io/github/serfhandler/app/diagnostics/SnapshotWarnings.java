@@ -93,7 +93,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
 
   /**
    * Returns a note for each file that left out services in the last check, and a warning for each
-   * file whose template seems to be meant for another tool. Thread-safe.
+   * file whose template seems to be meant for another tool. Also notes an HAProxy file that needs a
+   * socket. Thread-safe.
    */
   public List<Problem> omissions() {
     List<Problem> found = new ArrayList<>(omissions.get());

@@ -146,7 +146,8 @@ final class Announcer {
     }
     boolean fails = status == HealthStatus.CRITICAL;
     boolean isOut = isOut(one, report);
-    boolean isFlapping = one.checks.updateHoldDown(isOut, fails, report.now());
+    boolean isExpected = isOut || (fails && report.isActiveInAnotherRole(one));
+    boolean isFlapping = one.checks.updateHoldDown(isExpected, fails, report.now());
     if (!fails && !isOut && !isFlapping) {
       return TagPlan.State.HEALTHY;
     } else if (isShadowed.test(one)) {

@@ -90,19 +90,21 @@ record StateReport(
    */
   boolean isStandby(Registration one) {
     return one.checks.worst() == HealthStatus.CRITICAL
-        && (one.service.isActiveStandby() || isActiveInAnotherRole(one.service))
+        && (one.service.isActiveStandby() || isActiveInAnotherRole(one))
         && one.checks.states().stream().allMatch(check -> check.problem().isEmpty())
         && drains.of(one).isEmpty()
         && nodeFailure(one.owner()).isEmpty();
   }
 
   /** For example, the service of a database's replicas fails on the port of its primary. */
-  private boolean isActiveInAnotherRole(LocalService service) {
+  boolean isActiveInAnotherRole(Registration one) {
+    LocalService service = one.service;
     return service.port() != 0
         && registrations.all().stream()
             .filter(other -> other.service.port() == service.port())
             .filter(other -> Objects.equals(other.service.addr(), service.addr()))
-            .filter(other -> other.service.isActiveStandby())
+            .filter(
+                other -> other.service.isActiveStandby() && other.owner().mayChange(one.owner()))
             .anyMatch(other -> other.checks.worst().compareTo(HealthStatus.WARNING) <= 0);
   }
 

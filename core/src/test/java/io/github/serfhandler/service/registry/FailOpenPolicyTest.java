@@ -410,6 +410,24 @@ class FailOpenPolicyTest {
   }
 
   @Test
+  void repeatedPromotionsDoNotDelayTheReplicasService() {
+    services.configure(
+        List.of(
+            LocalService.configured("shop", "db", 5432, null, List.of(), Map.of(), List.of(tcp(1))),
+            LocalService.configured(
+                "shop", "primary", 5432, null, List.of(), ACTIVE_STANDBY, List.of())));
+    services.adopt(tags);
+    run(1);
+    for (int i = 0; i < 3; i++) {
+      become(CRITICAL);
+      run(60);
+      result = CheckResult.of(PASSING, "");
+      run(CheckSpec.DEFAULT_RISE);
+      assertThat(own().down()).isFalse();
+    }
+  }
+
+  @Test
   void aDrainedInstanceIsNoStandby() {
     define(ACTIVE_STANDBY, tcp(1));
     services.drainer().drain(ENDPOINT);
