@@ -12,12 +12,12 @@ import io.github.serfhandler.util.ConnectProbe;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -56,13 +56,13 @@ final class ConnectionPolicy {
 
   private volatile Set<Target> silent = Set.of();
 
-  /** When the timeout of each drained instance expires. */
+  /** When the timeout of each drained instance expires. It outlasts a deregistration. */
   private final Map<Target, Long> deadlines = new ConcurrentHashMap<>();
 
   /** Takes the servers that HAProxy has now. Does not block. */
   void update(Snapshot snapshot, List<Backend> backends, long now) {
     Map<String, Map<Target, Backend.Server>> found = new HashMap<>();
-    Set<Target> drained = new HashSet<>();
+
     for (Backend backend : backends) {
       boolean hasRoles = backend.servers().stream().anyMatch(Backend.Server::isActive);
       for (Backend.Server server : backend.servers()) {
@@ -73,14 +73,16 @@ final class ConnectionPolicy {
           found
               .computeIfAbsent(backend.name(), any -> new HashMap<>())
               .put(Target.of(instance), server);
-        } else if (server.down() && DrainTimeout.of(instance).isPresent() && isDrained(instance)) {
-          drained.add(Target.of(instance));
+        }
+        if (server.down() && DrainTimeout.of(instance).isPresent() && isDrained(instance)) {
           startDrain(instance, now);
+        } else if (!deadlines.isEmpty()) {
+          deadlines.remove(Target.of(instance));
         }
       }
     }
     active = found;
-    deadlines.keySet().retainAll(drained);
+    deadlines.values().removeIf(end -> now - end > TimeUnit.DAYS.toNanos(1));
   }
 
   /** Serf's tags have no reasons, so without a service record only a drain's query reveals it. */

@@ -105,11 +105,12 @@ final class RequestCounter {
 
   /**
    * Corrects the latest sample of a gRPC server, which sends the headers of a stream only with its
-   * first message. A server that hangs differs in that new calls keep going unanswered.
+   * first message. A server that hangs differs in that new calls keep going unanswered, even if
+   * their clients cancel them at a deadline.
    */
   Sample withoutQuietStreams(Sample sample) {
     long recent = Arrays.stream(recentlyUnanswered).sum();
-    return new Sample(sample.ended(), sample.started(), clamp(recent, sample.open()));
+    return new Sample(sample.ended(), sample.started(), max(0, recent));
   }
 
   /** In TCP mode, a reset is a normal way to end a connection. */

@@ -190,8 +190,14 @@ class ConnectionsIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, DRAINED", "false, DRAINED", "true, DOWN_BY_TAG"})
-  void endsConnectionsAfterTheDrainTimeout(boolean hasMaster, State drained) throws Exception {
+  @CsvSource({
+    "true, DRAINED, DRAINED",
+    "false, DRAINED, DRAINED",
+    "true, DOWN_BY_TAG, DOWN_BY_TAG",
+    "true, DRAINED, DEREGISTERED"
+  })
+  void endsConnectionsAfterTheDrainTimeout(boolean hasMaster, State drained, State later)
+      throws Exception {
     meta = TIMEOUT;
     List<HeldConnection> held = connectAroundAReload(start(hasMaster, true, State.UP));
     apply(drained, State.UP);
@@ -201,6 +207,7 @@ class ConnectionsIT {
     startUpdater(true);
     assertThat(held).allMatch(HeldConnection::isOpen);
 
+    apply(later, State.UP);
     pass(Duration.ofSeconds(1));
     held.forEach(ConnectionsIT::awaitEnd);
     Awaitility.await().until(() -> remaining().equals(OpenConnections.NONE));

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the timeouts that a real HAProxy applies to each kind of connection, and gRPC backends. */
 @Timeout(300)
@@ -47,6 +48,9 @@ class ProtocolsIT {
 
   /** The beginning of the response of a gRPC server to any connection. */
   private static final String SETTINGS_FRAME = "\0\0\6\4\0\0\0\0\0\0\5\0\0@\0";
+
+  /** The type, flags and stream of the frame that begins a call or its response. */
+  private static final String HEADERS_FRAME = "\1\5\0\0\0\1";
 
   @TempDir private Path dir;
   private final int port = FreePort.find();
@@ -177,8 +181,9 @@ class ProtocolsIT {
         .doesNotContain("proto h2");
   }
 
-  @Test
-  void takesNeitherQuietStreamsForAHangNorAHangForQuietStreams() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void takesNeitherQuietStreamsForAHangNorAHangForQuietStreams(boolean cancels) throws Exception {
     HaproxySettings settings = settings(Mode.GRPC, "");
     start(settings);
     HaproxyUpdater updater = new HaproxyUpdater(settings, Duration.ofSeconds(30), time::get);
@@ -189,7 +194,10 @@ class ProtocolsIT {
         completeCall();
       }
       for (int call = 0; call < (second == 20 ? 30 : second >= 50 ? 3 : 0); call++) {
-        request("").server().getOutputStream().write(SETTINGS_FRAME.getBytes(ISO_8859_1));
+        HeldConnection unanswered = startCall();
+        if (cancels) {
+          unanswered.client().close();
+        }
       }
       if (second == 49) {
         completeCall();
@@ -205,14 +213,19 @@ class ProtocolsIT {
         .containsExactly(ProblemCode.REQUESTS_FAILING);
   }
 
-  private void completeCall() throws IOException {
+  private HeldConnection startCall() throws IOException {
     HeldConnection call = request("");
     call.server().getOutputStream().write(SETTINGS_FRAME.getBytes(ISO_8859_1));
-    String headers = "\1\5\0\0\0\1"; // The type, flags and stream of a HEADERS frame.
+
     assertThat(
-            new Scanner(call.server().getInputStream(), ISO_8859_1).findWithinHorizon(headers, 0))
+            new Scanner(call.server().getInputStream(), ISO_8859_1)
+                .findWithinHorizon(HEADERS_FRAME, 0))
         .isNotNull();
-    assertThat(call.respond("\0\0\1" + headers + "\u0088")).isTrue(); // Status 200.
+    return call;
+  }
+
+  private void completeCall() throws IOException {
+    assertThat(startCall().respond("\0\0\1" + HEADERS_FRAME + "\u0088")).isTrue(); // Status 200.
   }
 
   private HaproxySettings settings(Mode mode, String timeouts) throws IOException {
