@@ -292,6 +292,10 @@ public final class SettingsTable {
   public static final Setting<Duration> DNS_NODE_TTL =
       setting("dns.node_ttl", duration("1s", "24h"), "5s").help("TTL of DNS records for nodes");
 
+  public static final Setting<Integer> DNS_A_RECORD_LIMIT =
+      setting("dns.a_record_limit", integer(0, 65_535), "0")
+          .help("maximum number of a service's addresses in a DNS response; 0 for all");
+
   public static final Setting<List<String>> ETCD_ENDPOINTS =
       setting("etcd.endpoints --endpoints", endpoints(), null)
           .help("endpoints of the etcd cluster to sync configuration from");

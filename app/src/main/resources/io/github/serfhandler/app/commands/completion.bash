@@ -120,6 +120,7 @@ _serf_handler() {
 |agent|dns setup|doctor|;--dns-domain=;
 |agent|doctor|;--dns-ttl=;
 |agent|doctor|;--dns-node-ttl=;
+|agent|doctor|;--dns-a-record-limit=;
 |agent|watch etcd|doctor|;--endpoints=;
 |agent|watch etcd|doctor|;--user=;
 |agent|watch etcd|doctor|;--password=;

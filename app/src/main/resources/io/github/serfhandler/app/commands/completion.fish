@@ -113,6 +113,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "why" "doctor"' -l dns
 complete -c serf-handler -n '__serf_handler_typed "agent" "dns setup" "doctor"' -l dns-domain -x -d 'domain that the DNS server serves (default serf)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l dns-ttl -x -d 'TTL of DNS records for services (default 1s)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l dns-node-ttl -x -d 'TTL of DNS records for nodes (default 5s)'
+complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l dns-a-record-limit -x -d 'maximum number of a service\'s addresses in a DNS response; 0 for all (default 0)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "watch etcd" "doctor"' -l endpoints -x -d 'endpoints of the etcd cluster to sync configuration from'
 complete -c serf-handler -n '__serf_handler_typed "agent" "watch etcd" "doctor"' -l user -x -d 'user name for etcd'
 complete -c serf-handler -n '__serf_handler_typed "agent" "watch etcd" "doctor"' -l password -x -d 'password for etcd; prefer --password-file'

@@ -204,6 +204,8 @@ _serf-handler() {
     flags+=('*--dns-ttl=[TTL of DNS records for services (default 1s)]:DURATION:()')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--dns-node-ttl=[TTL of DNS records for nodes (default 5s)]:DURATION:()')
+  [[ $command == ('agent'|'doctor') ]] &&
+    flags+=('*--dns-a-record-limit=[maximum number of a service'\''s addresses in a DNS response; 0 for all (default 0)]:N:()')
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&
     flags+=('*--endpoints=[endpoints of the etcd cluster to sync configuration from]:URL\[,URL...\]:()')
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&

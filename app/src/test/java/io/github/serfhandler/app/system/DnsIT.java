@@ -81,6 +81,42 @@ class DnsIT {
     assertThat(log).containsOnlyOnce("start Docker");
   }
 
+  /** glibc prefers the address that shares the longest prefix with the client's. */
+  @Test
+  void spreadsTheClientsOfGlibcAfterAReloadWithALimit() throws IOException {
+    Files.writeString(temp.resolve("resolv.conf"), "nameserver 127.0.0.1\n");
+    Files.writeString(temp.resolve("settings.yml"), "dns.listen: 127.0.0.1:53\nuses: []\n");
+
+    PackagedProgram program =
+        runEnclosed(
+            """
+            ip link set lo up
+            ip link add eth0 up type veth peer name eth1
+            ip link set eth1 up
+            ip address add 192.0.2.17/24 dev eth0
+            ip address add 2001:db8::17/64 dev eth0 nodad
+            mount --bind resolv.conf /etc/resolv.conf
+            serf agent -bind 127.0.0.1 -tag products=shop \\
+              -tag svc=shop/web:192.0.2.23:81,shop/web:192.0.2.58:82,shop/web:192.0.2.141:83 >serf.log &
+            ./serf-handler agent --config=settings.yml --conf-dir=conf >agent.log 2>&1 &
+            agent=$!
+            await() { until "$@"; do kill -0 $agent || exit 1; sleep 0.2; done; }
+            has_records() { [ "$(dig +short web.service.serf | grep -c ^192)" = $1 ]; }
+            first() { getent ahostsv4 web.service.serf | sed 's/ .*//; q'; }
+            used() { for i in $(seq 60); do first; done | sort -u | wc -l; }
+            await has_records 3
+            echo without a limit $(used)
+            echo 'dns.a_record_limit: 1' >>settings.yml
+            kill -HUP $agent
+            await has_records 1
+            echo with a limit $(used)
+            """);
+
+    assertThat(program.out())
+        .as("%s%n%s", program, Files.readString(temp.resolve("agent.log")))
+        .contains("without a limit 1", "with a limit 3");
+  }
+
   @Test
   void namesTheCapabilityThatPort53Needs() throws IOException {
     PackagedProgram program =

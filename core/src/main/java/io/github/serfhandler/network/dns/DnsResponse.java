@@ -2,6 +2,7 @@ package io.github.serfhandler.network.dns;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,11 @@ import org.xbill.DNS.Type;
  * <p>If the records do not fit, the same leading subset is sent each time, with the TC bit set so
  * that the client retries over TCP. With a varying subset, HAProxy would see servers come and go.
  * If the records fit, they are rotated randomly, because many clients use only the first.
+ *
+ * <p>The rotation has no effect on clients that sort the addresses, as glibc does. With {@link
+ * DnsSettings#addressLimit}, each response therefore has a new random sample of the addresses. As
+ * in Consul, this limit applies to UDP and TCP, does not set the TC bit, and does not affect SRV
+ * records.
  */
 final class DnsResponse {
   /** The longest response over UDP to clients without EDNS (RFC 1035, 4.2.1). */
@@ -152,7 +158,9 @@ final class DnsResponse {
     response.writeQuestion(question);
     if (zone != null && origin != null && (rcode == Rcode.NXDOMAIN || rcode == Rcode.NOERROR)) {
       header.setFlag(Flags.AA);
-      response.writeRecords(records, question.getType(), zone);
+      if (records != null) {
+        response.writeRecords(select(records, question.getType(), zone.addressLimit()), zone);
+      }
       DnsZone.Data soa = zone.soa(origin, name);
       if (response.answers == 0 && response.fits(soa)) {
         response.write(Header.LENGTH + name.length() - origin.length(), soa);
@@ -181,22 +189,37 @@ final class DnsResponse {
     out.writeU16(question.getDClass());
   }
 
+  /** Returns the records of a type, with a random sample of the addresses if there are too many. */
+  private static List<DnsZone.Data> select(List<DnsZone.Data> records, int type, int addressLimit) {
+    List<DnsZone.Data> addresses = new ArrayList<>();
+    List<DnsZone.Data> selected = new ArrayList<>();
+    for (DnsZone.Data record : records) {
+      if (record.type == type || type == Type.ANY) {
+        (record.isInstanceAddress() ? addresses : selected).add(record);
+      }
+    }
+    if (addressLimit > 0 && addresses.size() > addressLimit) {
+      Collections.shuffle(addresses, ThreadLocalRandom.current());
+      addresses = addresses.subList(0, addressLimit);
+    }
+    selected.addAll(0, addresses);
+    return selected;
+  }
+
   /**
-   * Writes the records of the given type, followed by the addresses of their targets as additional
-   * records, as far as they fit.
+   * Writes records, followed by the addresses of their targets as additional records, as far as
+   * they fit.
    */
-  private void writeRecords(@Nullable List<DnsZone.Data> records, int type, DnsZone zone) {
+  private void writeRecords(List<DnsZone.Data> records, DnsZone zone) {
     List<DnsZone.Data> fitting = new ArrayList<>();
     int length = out.current();
-    for (DnsZone.Data record : records == null ? List.<DnsZone.Data>of() : records) {
-      if (record.type == type || type == Type.ANY) {
-        length += POINTER_BYTES + record.bytes.length;
-        truncated = length > limit;
-        if (truncated) {
-          break;
-        }
-        fitting.add(record);
+    for (DnsZone.Data record : records) {
+      length += POINTER_BYTES + record.bytes.length;
+      truncated = length > limit;
+      if (truncated) {
+        break;
       }
+      fitting.add(record);
     }
     answers = fitting.size();
     int first = truncated || answers < 2 ? 0 : ThreadLocalRandom.current().nextInt(answers);

@@ -86,6 +86,10 @@ final class DnsZone {
       this.bytes = Arrays.copyOfRange(wire, record.getName().length(), wire.length);
       this.target = record instanceof SRVRecord srv ? srv.getTarget() : null;
     }
+
+    boolean isInstanceAddress() {
+      return !service.isEmpty() && target == null;
+    }
   }
 
   private final Map<Name, List<Data>> records = new HashMap<>();
@@ -104,12 +108,14 @@ final class DnsZone {
   private final Name domain;
   private final long ttl;
   private final long nodeTtl;
+  private final int addressLimit;
   private final boolean refusesUnknownAddresses;
 
   DnsZone(Snapshot snapshot, DnsSettings settings) {
     this.domain = Name.fromConstantString(settings.domain() + ".");
     this.ttl = settings.ttl().toSeconds();
     this.nodeTtl = settings.nodeTtl().toSeconds();
+    this.addressLimit = settings.addressLimit();
     this.refusesUnknownAddresses = settings.refusesUnknownAddresses();
     for (String origin : List.of(settings.domain(), "in-addr.arpa", "ip6.arpa")) {
       addOrigin(Name.fromConstantString(origin + "."));
@@ -148,6 +154,11 @@ final class DnsZone {
         addServices("service", found);
       }
     }
+  }
+
+  /** Returns {@link DnsSettings#addressLimit}. */
+  int addressLimit() {
+    return addressLimit;
   }
 
   /** Returns the records of a name; empty if only names below it exist, null if it is unknown. */

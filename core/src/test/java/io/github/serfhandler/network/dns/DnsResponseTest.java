@@ -22,10 +22,12 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +54,7 @@ class DnsResponseTest {
           "serf",
           Duration.ofSeconds(1),
           Duration.ofSeconds(5),
+          /* addressLimit= */ 0,
           /* refusesUnknownAddresses= */ false);
 
   private static final DnsZone ZONE =
@@ -286,6 +289,86 @@ class DnsResponseTest {
         .contains("1 65535 80 test0.node.serf.", "1 10 80 test1.node.serf.");
   }
 
+  private static DnsZone limited(int limit, Snapshot snapshot) {
+    return new DnsZone(
+        snapshot,
+        new DnsSettings(
+            SETTINGS.listen(),
+            "serf",
+            SETTINGS.ttl(),
+            SETTINGS.nodeTtl(),
+            limit,
+            /* refusesUnknownAddresses= */ false));
+  }
+
+  /** Returns the distinct answers to so many queries that chance cannot hide one of 60. */
+  private static Set<List<String>> samples(DnsZone zone, String name, int type) throws IOException {
+    Set<List<String>> seen = new HashSet<>();
+    for (int i = 0; i < 2000; i++) {
+      seen.add(data(ask(zone, query(name, type), false), Section.ANSWER));
+    }
+    return seen;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 0, false, 1, false",
+    "1, 513, false, 1, false",
+    "5, 4096, false, 5, false",
+    "2, 0, true, 2, false",
+    "99, 0, true, 60, false",
+    "40, 0, false, 29, true",
+    "40, 0, true, 40, false"
+  })
+  void limitsAddressesOnEachTransportAndTruncatesOnlyForSize(
+      int limit, int ednsSize, boolean tcp, int count, boolean isTruncated) throws IOException {
+    Message query = query("web.service.serf.", Type.A);
+    if (ednsSize > 0) {
+      query.addRecord(new OPTRecord(ednsSize, 0, 0), Section.ADDITIONAL);
+    }
+
+    Message response = ask(limited(limit, snapshot(nodes(60))), query, tcp);
+
+    assertThat(data(response, Section.ANSWER)).hasSize(count).doesNotHaveDuplicates();
+    assertThat(response.getHeader().getFlag(Flags.TC)).isEqualTo(isTruncated);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 60, 60", "2, 4, 6"})
+  void returnsEveryCombinationOfAddresses(int limit, int instances, int combinations)
+      throws IOException {
+    assertThat(samples(limited(limit, snapshot(nodes(instances))), "web.service.serf.", Type.A))
+        .hasSize(combinations);
+  }
+
+  @Test
+  void samplesOnlyUsableAddressesOfTheRequestedFamily() throws IOException {
+    String web = "svc=shop/web:80";
+    DnsZone zone =
+        limited(
+            1,
+            snapshot(
+                member("a", "10.0.0.1", MemberStatus.ALIVE, web),
+                member("b", "10.0.0.2", MemberStatus.ALIVE, web, "shop.web.weight=0"),
+                member("c", "10.0.0.3", MemberStatus.ALIVE, web, "down=shop/web"),
+                member("d", "2001:db8::4", MemberStatus.ALIVE, web),
+                member("e", "2001:db8::5", MemberStatus.ALIVE, web)));
+
+    assertThat(samples(zone, "web.service.shop.serf.", Type.A)).containsOnly(List.of("10.0.0.1"));
+    assertThat(samples(zone, "web.service.shop.serf.", Type.AAAA))
+        .containsOnly(List.of("2001:db8:0:0:0:0:0:4"), List.of("2001:db8:0:0:0:0:0:5"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SRV, 3", "ANY, 4"})
+  void doesNotLimitSrvRecordsOrTheirTargets(String type, int answers) throws IOException {
+    Message response =
+        ask(limited(1, snapshot(nodes(3))), query("web.service.serf.", Type.value(type)), false);
+
+    assertThat(data(response, Section.ANSWER)).hasSize(answers);
+    assertThat(data(response, Section.ADDITIONAL)).hasSize(3);
+  }
+
   @Test
   void findsTheInstanceWithATag() throws IOException {
     DnsZone zone = weighted(Weights.NONE, Weights.NONE, false);
@@ -371,6 +454,7 @@ class DnsResponseTest {
                 "serf",
                 SETTINGS.ttl(),
                 SETTINGS.nodeTtl(),
+                /* addressLimit= */ 0,
                 /* refusesUnknownAddresses= */ true));
 
     Message response = ask(zone, query(name, Type.value(type)), false);

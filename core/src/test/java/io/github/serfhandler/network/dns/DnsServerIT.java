@@ -336,6 +336,7 @@ class DnsServerIT {
             "serf",
             DnsResponseTest.SETTINGS.ttl(),
             DnsResponseTest.SETTINGS.nodeTtl(),
+            /* addressLimit= */ 0,
             /* refusesUnknownAddresses= */ false);
 
     assertThatThrownBy(() -> DnsServer.start(taken, log)).isInstanceOf(BindException.class);

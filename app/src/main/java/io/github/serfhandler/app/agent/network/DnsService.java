@@ -85,6 +85,7 @@ final class DnsService implements PortService {
                 settings.value(SettingsTable.DNS_DOMAIN),
                 settings.value(SettingsTable.DNS_TTL),
                 settings.value(SettingsTable.DNS_NODE_TTL),
+                settings.value(SettingsTable.DNS_A_RECORD_LIMIT),
                 /* refusesUnknownAddresses= */ setting.equals(SettingsTable.DNS_BRIDGE)),
             NetworkServices.LOG);
     server.onServiceRequested(asked);

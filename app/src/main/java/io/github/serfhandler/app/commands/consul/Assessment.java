@@ -245,11 +245,9 @@ record Assessment(
         "DNSOnlyPassing",
         "only_passing",
         "Instances with a warning stay in DNS. Make their checks fail instead.");
-    setting(
-        "dns",
-        "DNSARecordLimit",
-        "a_record_limit",
-        "Check that clients accept as many records as fit into a response.");
+    if (consul.addressLimit() > 0) {
+      findings.ok("dns", "--write sets dns.a_record_limit to " + consul.addressLimit());
+    }
   }
 
   private void setting(String topic, String field, String name, String step) {

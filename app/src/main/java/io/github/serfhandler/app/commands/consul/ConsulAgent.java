@@ -93,6 +93,13 @@ record ConsulAgent(
     return text(config(), "DNSDomain").replaceFirst("\\.$", "");
   }
 
+  /** Returns {@code dns_config.a_record_limit}, or 0 if it cannot limit any response. */
+  int addressLimit() {
+    String limit = text(config(), "DNSARecordLimit");
+    // Consul ignores a negative limit, and no response has room for 10,000 addresses.
+    return limit.matches("[0-9]{1,4}") ? Integer.parseInt(limit) : 0;
+  }
+
   /** Returns the checks of a service, or of the node for an empty ID, without maintenance mode. */
   static List<JsonValue> checksOf(String serviceId, Map<String, JsonValue> checks) {
     return checks.values().stream()

@@ -61,6 +61,9 @@ final class SettingsEditor {
               .formatted(SafeText.quote(consul.domain())));
     }
     add(SettingsTable.DNS_DOMAIN, consul.domain());
+    if (consul.addressLimit() > 0) {
+      add(SettingsTable.DNS_A_RECORD_LIMIT, Integer.toString(consul.addressLimit()));
+    }
     String content = String.join("\n", lines) + "\n";
     Path directory = Files.createTempDirectory("serf-handler-");
     Path candidate = directory.resolve("settings.yml");

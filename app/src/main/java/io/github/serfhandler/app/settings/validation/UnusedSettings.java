@@ -67,7 +67,11 @@ public final class UnusedSettings {
               List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET),
               "the HTTP API is disabled"),
           new Need(
-              List.of(SettingsTable.DNS_DOMAIN, SettingsTable.DNS_TTL, SettingsTable.DNS_NODE_TTL),
+              List.of(
+                  SettingsTable.DNS_DOMAIN,
+                  SettingsTable.DNS_TTL,
+                  SettingsTable.DNS_NODE_TTL,
+                  SettingsTable.DNS_A_RECORD_LIMIT),
               List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE),
               "the DNS server is disabled"));
 
