@@ -1,5 +1,8 @@
 package io.github.serfhandler.catalog;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
 import io.github.serfhandler.catalog.Verdict.Fact;
 import io.github.serfhandler.client.MemberStatus;
 import java.net.InetSocketAddress;
@@ -60,6 +63,19 @@ public record Rotation(
           .put(one.instance(), one);
     }
     return new Rotation(ZonePreference.NONE, Set.of(), Collections.unmodifiableMap(services));
+  }
+
+  /** Returns the rotation of a view from which the unreachable instances are already removed. */
+  static Rotation of(View view, Set<Instance> unreachable, Set<InetSocketAddress> failing) {
+    Rotation known = of(view);
+    Map<String, Service> services = new HashMap<>(known.services);
+    var byService = unreachable.stream().collect(groupingBy(one -> one.source().path(), toSet()));
+    byService.forEach(
+        (name, lost) -> {
+          var retained = known.service(name).retained;
+          services.put(name, new Service(retained, lost, Set.of(), Scope.NO_PREFERENCE, false));
+        });
+    return new Rotation(ZonePreference.NONE, Set.copyOf(failing), Map.copyOf(services));
   }
 
   /** Adds this node's observations and its zone preference to the facts of the guard. */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.catalog;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -60,6 +61,47 @@ public record Snapshot(
         distances,
         Map.of(),
         ProductSubscription.of(view.products().keySet(), List.of()));
+  }
+
+  /**
+   * @deprecated Use {@link #select}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Snapshot(
+      String self,
+      Catalog catalog,
+      View view,
+      Map<String, Double> distances,
+      Map<String, Node> lost,
+      ProductSubscription subscription,
+      View allZones,
+      Set<Instance> unreachable) {
+    this(self, catalog, view, distances, lost, subscription, allZones, unreachable, Set.of());
+  }
+
+  /**
+   * @deprecated Use {@link #select}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Snapshot(
+      String self,
+      Catalog catalog,
+      View view,
+      Map<String, Double> distances,
+      Map<String, Node> lost,
+      ProductSubscription subscription,
+      View allZones,
+      Set<Instance> unreachable,
+      Set<InetSocketAddress> failing) {
+    this(
+        self,
+        catalog,
+        view,
+        distances,
+        lost,
+        subscription,
+        allZones,
+        Rotation.of(allZones, unreachable, failing));
   }
 
   /** Returns a snapshot that contains only a view. */
@@ -161,5 +203,13 @@ public record Snapshot(
   @Override
   public String toString() {
     return view.toString();
+  }
+
+  /**
+   * @deprecated Use {@link Rotation#failing}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Set<InetSocketAddress> failing() {
+    return rotation.failing();
   }
 }

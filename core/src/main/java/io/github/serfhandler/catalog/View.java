@@ -1,8 +1,13 @@
 package io.github.serfhandler.catalog;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toSet;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -226,5 +231,16 @@ public record View(
       services.values().forEach(all::addAll);
     }
     return all;
+  }
+
+  /**
+   * @deprecated Use {@link #retained}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Map<String, Set<Instance>> retainedByService() {
+    return retained.stream()
+        .collect(
+            groupingBy(
+                RetainedInstance::serviceName, mapping(RetainedInstance::instance, toSet())));
   }
 }

@@ -361,4 +361,12 @@ public record ConfigStatus(
   private static Optional<String> text(String name, JsonObject object) {
     return object.member(name).map(JsonValue::asText);
   }
+
+  /**
+   * @deprecated Use {@link #cluster}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Optional<String> fleet() {
+    return cluster();
+  }
 }

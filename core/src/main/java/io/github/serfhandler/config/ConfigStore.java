@@ -57,6 +57,12 @@ public final class ConfigStore {
   /** Mode of the first file of a product: only for its owner, because it may contain passwords. */
   public static final int DEFAULT_MODE = 0600;
 
+  /**
+   * @deprecated Use {@link KeyLimit#MAX}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public static final int MAX_KEYS = KeyLimit.MAX;
+
   /** The name of the synthetic key that offers the values of several keys, each as a field. */
   public static final String CHANGE_SET = "keys.that.change.together";
 
@@ -95,6 +101,14 @@ public final class ConfigStore {
     /** Creates the state of a key without a staged version. */
     public KeyState(Optional<Entry> newest, Optional<Drift> drift) {
       this(newest, drift, Optional.empty());
+    }
+
+    /**
+     * @deprecated Use {@link #staged}.
+     */
+    @Deprecated(since = "0.1", forRemoval = false)
+    public Optional<Version> lent() {
+      return staged;
     }
 
     /**
@@ -239,6 +253,15 @@ public final class ConfigStore {
   public ConfigStore(
       Path confDir, FileStore store, Clock clock, int history, Consumer<String> notices) {
     this(confDir, store, clock, history, OptionalInt.empty(), notices);
+  }
+
+  /**
+   * @deprecated Use the constructor with an optional mode.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public ConfigStore(
+      Path confDir, FileStore store, Clock clock, int history, int mode, Consumer<String> notices) {
+    this(confDir, store, clock, history, OptionalInt.of(mode), notices);
   }
 
   /**
@@ -985,5 +1008,21 @@ public final class ConfigStore {
                 reason.getMessage(),
                 files.name(broken),
                 files.name(files.file(key))));
+  }
+
+  /**
+   * @deprecated Use {@link #touchStaged}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public void heardOfLent(Key key) {
+    touchStaged(key);
+  }
+
+  /**
+   * @deprecated Use {@link #stagedTouchMillis}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public long lentHeardMillis(Key key) {
+    return stagedTouchMillis(key);
   }
 }

@@ -531,6 +531,14 @@ public final class Replica {
     }
   }
 
+  /**
+   * @deprecated Use {@link #changed(Key, Version, String)}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public void changed(Key key, Version version) {
+    changed(key, version, store.file(key).order());
+  }
+
   /** Notifies the listeners that a key's file has been edited. */
   public void edited(Key key) {
     for (Listener listener : listeners) {
@@ -888,5 +896,29 @@ public final class Replica {
       throw new RejectedException(problem);
     }
     return known.keys(product);
+  }
+
+  /**
+   * @deprecated Use {@link #checkBatch}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
+    checkBatch(key, version, turn, signature);
+  }
+
+  /**
+   * @deprecated Use {@link #answerBatch}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public byte[] turn(byte[] payload, String self) throws InterruptedException {
+    return answerBatch(payload, self);
+  }
+
+  /**
+   * @deprecated Use {@link #requiresRollout}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public boolean requiresTurns(Key key) {
+    return requiresRollout(key);
   }
 }

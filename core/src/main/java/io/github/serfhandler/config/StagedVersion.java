@@ -37,9 +37,26 @@ public record StagedVersion(
     this(version, batch, position, from, "", new Baseline(Set.of(), Map.of(), Set.of()));
   }
 
+  /**
+   * @deprecated Use the canonical constructor.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public StagedVersion(
+      Version version, int batch, String position, String from, String fault, Set<String> broken) {
+    this(version, batch, position, from, fault, new Baseline(broken, Map.of(), Set.of()));
+  }
+
   /** Returns a copy with the state of the node before the version was staged. */
   public StagedVersion after(Baseline before) {
     return new StagedVersion(version, batch, position, from, fault, before);
+  }
+
+  /**
+   * @deprecated Use {@link #after(Baseline)}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public StagedVersion after(Set<String> broken) {
+    return after(new Baseline(broken, baseline.instances, baseline.stopped));
   }
 
   /** Returns whether the node has rolled the version back and will never stage it again. */
@@ -50,5 +67,13 @@ public record StagedVersion(
   /** Returns a copy that is marked as rolled back, with the given fault. */
   public StagedVersion returned(String why) {
     return new StagedVersion(version, 0, position, from, why, baseline);
+  }
+
+  /**
+   * @deprecated Use {@link Baseline#broken}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Set<String> brokenBefore() {
+    return baseline.broken;
   }
 }

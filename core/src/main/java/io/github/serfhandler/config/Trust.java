@@ -140,4 +140,20 @@ public final class Trust {
   public String toString() {
     return keys.isEmpty() ? "everyone" : keys.toString();
   }
+
+  /**
+   * @deprecated Use {@link #cluster}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Optional<String> fleet() {
+    return cluster();
+  }
+
+  /**
+   * @deprecated Use {@link #checkBatch}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
+    checkBatch(key, version, turn, signature);
+  }
 }

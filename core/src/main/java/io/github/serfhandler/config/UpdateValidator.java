@@ -22,6 +22,14 @@ public interface UpdateValidator {
    * all nodes stay consistent.
    */
   default boolean requiresRollout(Key key) {
+    return requiresTurns(key); // An older validator overrides only that method.
+  }
+
+  /**
+   * @deprecated Use {@link #requiresRollout}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  default boolean requiresTurns(Key key) {
     return false;
   }
 }

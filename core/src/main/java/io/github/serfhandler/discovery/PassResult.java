@@ -1,5 +1,6 @@
 package io.github.serfhandler.discovery;
 
+import io.github.serfhandler.catalog.Held;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
@@ -185,5 +186,29 @@ public record PassResult(
 
   private static String count(int number, String thing) {
     return number + " " + thing + (number == 1 ? "" : "s");
+  }
+
+  /**
+   * @deprecated Use {@link #members}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public int memberCount() {
+    return members().size();
+  }
+
+  /**
+   * @deprecated Use {@link #nextChange}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Optional<Duration> nextDeadline() {
+    return nextChange;
+  }
+
+  /**
+   * @deprecated Use {@link #retained}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public List<Held> freshHeld() {
+    return new View(view().products(), retained).held();
   }
 }

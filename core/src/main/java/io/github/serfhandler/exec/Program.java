@@ -3,6 +3,7 @@ package io.github.serfhandler.exec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +71,16 @@ public record Program(
     Map<String, String> all = new TreeMap<>(environment);
     all.putAll(variables);
     return new Program(argv, timeout, all, directory);
+  }
+
+  /**
+   * @deprecated Use {@link #withFile(Path)}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public Program with(String placeholder, String text) {
+    List<String> all = new ArrayList<>(argv);
+    Collections.replaceAll(all.subList(1, all.size()), placeholder, text);
+    return new Program(all, timeout, environment, directory);
   }
 
   /**

@@ -45,6 +45,11 @@ public record FileSpec(
     boolean logsOutput,
     Duration spread,
     boolean isPlain) {
+  /**
+   * @deprecated Use {@link Program#FILE}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public static final String NEW_FILE = Program.FILE;
 
   /** Returns a builder for a file with the renderer's output and no other options. */
   public static Builder of(Path path, Renderer renderer) {

@@ -29,6 +29,14 @@ public interface LiveUpdate {
     public Result {
       unreached = List.copyOf(unreached);
     }
+
+    /**
+     * @deprecated Use the canonical constructor.
+     */
+    @Deprecated(since = "0.1", forRemoval = false)
+    public Result(boolean needsReload, Optional<Duration> again, String done) {
+      this(needsReload, again, done, List.of());
+    }
   }
 
   /** Returns the live update for the file at this path. */

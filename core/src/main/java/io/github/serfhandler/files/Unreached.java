@@ -18,6 +18,12 @@ import java.util.stream.Stream;
  *     rotation unchecked
  */
 public record Unreached(String service, SortedMap<String, Reason> reasons, boolean isRejected) {
+  /**
+   * @deprecated Use {@link Reason#code}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public static final String ANSWERS = "it answers ";
+
   public Unreached {
     reasons = Collections.unmodifiableSortedMap(new TreeMap<>(reasons));
   }

@@ -22,6 +22,15 @@ public record SourceEntry(Key key, long revision, Optional<Payload> value, Value
     }
   }
 
+  /**
+   * @deprecated Use the canonical constructor.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public SourceEntry(
+      String product, String key, long revision, Optional<Payload> value, ValueFormat format) {
+    this(new Key(product, key), revision, value, format);
+  }
+
   /** Returns a key with its value. */
   public static SourceEntry of(Key key, long revision, ValueFormat format, byte[] value) {
     return new SourceEntry(key, revision, Optional.of(Payload.of(value)), format);
@@ -68,5 +77,21 @@ public record SourceEntry(Key key, long revision, Optional<Payload> value, Value
   @Override
   public String toString() {
     return key + " revision " + revision + (isDeletion() ? " (deleted)" : "");
+  }
+
+  /**
+   * @deprecated Use {@link #key}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public String product() {
+    return key.product();
+  }
+
+  /**
+   * @deprecated Use {@link #key}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public String name() {
+    return key.toString();
   }
 }
