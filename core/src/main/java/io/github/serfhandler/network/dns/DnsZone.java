@@ -304,6 +304,9 @@ final class DnsZone {
     }
     int factor = max <= ServiceRegistration.MAX_WEIGHT ? WEIGHT_FACTOR : MAX_WEIGHT / max;
     boolean hasPorts = instances.stream().anyMatch(instance -> instance.port() > 0);
+    // A resolver that caches a sample sends all its clients there. A longer TTL is the user's
+    // choice.
+    long addressTtl = ttl == 1 && addressLimit > 0 && instances.size() > addressLimit ? 0 : ttl;
     Map<InetAddress, Data> addresses = new HashMap<>();
     Map<Record, Data> servers = new HashMap<>(); // Two nodes can share a virtual address.
     List<ServiceNames.Entry> entries = new ArrayList<>(instances.size());
@@ -315,7 +318,7 @@ final class DnsZone {
           new ServiceNames.Entry(
               SharedInstance.tags(instance.source()),
               addresses.computeIfAbsent(
-                  instance.addr(), addr -> new Data(address(domain, ttl, addr), service)),
+                  instance.addr(), addr -> new Data(address(domain, addressTtl, addr), service)),
               target == null
                   ? null
                   : servers.computeIfAbsent(

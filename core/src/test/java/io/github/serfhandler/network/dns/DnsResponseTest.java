@@ -290,12 +290,16 @@ class DnsResponseTest {
   }
 
   private static DnsZone limited(int limit, Snapshot snapshot) {
+    return limited(limit, SETTINGS.ttl(), snapshot);
+  }
+
+  private static DnsZone limited(int limit, Duration ttl, Snapshot snapshot) {
     return new DnsZone(
         snapshot,
         new DnsSettings(
             SETTINGS.listen(),
             "serf",
-            SETTINGS.ttl(),
+            ttl,
             SETTINGS.nodeTtl(),
             limit,
             /* refusesUnknownAddresses= */ false));
@@ -339,6 +343,19 @@ class DnsResponseTest {
       throws IOException {
     assertThat(samples(limited(limit, snapshot(nodes(instances))), "web.service.serf.", Type.A))
         .hasSize(combinations);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1, A, 0", "1, 30, A, 30", "3, 1, A, 1", "0, 1, A, 1", "1, 1, SRV, 1"})
+  void letsResolversCacheASampleOnlyWithALongerTtl(int limit, int ttl, String type, long expected)
+      throws IOException {
+    DnsZone zone = limited(limit, Duration.ofSeconds(ttl), snapshot(nodes(3)));
+
+    Message response = ask(zone, query("web.service.serf.", Type.value(type)), false);
+
+    assertThat(response.getSection(Section.ANSWER))
+        .extracting(Record::getTTL)
+        .containsOnly(expected);
   }
 
   @Test
