@@ -24,3 +24,8 @@ serf_agent() { # NAME ADDRESS OPTION...
   shift 2
   start "serf-$name" serf agent -node "$name" -bind "$address:7946" -rpc-addr "$address:7373" -profile local "$@"
 }
+signing_keys() { # NAME...; writes each NAME.key, and prints the public keys, separated by commas.
+  for name; do
+    "${program:?}" config keygen "$name" --out="$name.key" 2>&1 | grep -oE "$name:[A-Za-z0-9_-]+" | head -n 1
+  done | paste -s -d ,
+}

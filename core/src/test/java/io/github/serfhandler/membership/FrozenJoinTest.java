@@ -87,7 +87,8 @@ class FrozenJoinTest {
                 switch (release) {
                   case FIFTH -> "2026-12-29T05:44:49Z";
                   case SIXTH -> "2026-12-31T07:34:35Z";
-                  default -> "2027-01-01T19:18:11Z";
+                  case SEVENTH -> "2027-01-01T19:18:11Z";
+                  default -> "2027-01-03T03:27:13Z";
                 }));
     assertThat(release.readSetup("init/etc/serf-handler/cluster.json"))
         .contains("%016x".formatted(token.clusterId()));

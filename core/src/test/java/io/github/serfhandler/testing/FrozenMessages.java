@@ -33,7 +33,10 @@ public enum FrozenMessages {
   /** The messages of commit d91557dc. */
   SIXTH,
   /** The messages of commit 6e763fcd. */
-  SEVENTH;
+  SEVENTH,
+
+  /** The messages of commit c4d3b7f9, version 0.1.0. */
+  EIGHTH;
 
   /**
    * One captured message.

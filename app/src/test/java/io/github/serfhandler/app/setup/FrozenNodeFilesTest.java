@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads and writes the files of {@code init} and {@code join} in {@code compat/setup}. */
 @ParameterizedClass
-@ValueSource(strings = {"fifth", "sixth", "seventh"})
+@ValueSource(strings = {"fifth", "sixth", "seventh", "eighth"})
 class FrozenNodeFilesTest {
   private static final String KEEP_SERF = IncludedSerf.HOME + "/scripts/runtime/keep-serf";
 
@@ -55,7 +55,8 @@ class FrozenNodeFilesTest {
         switch (release) {
           case "fifth" -> 0xfbccfb71daa18b85L;
           case "sixth" -> 0xa50e6b43432c9df1L;
-          default -> 0x8a39f9f97c6c9210L;
+          case "seventh" -> 0x8a39f9f97c6c9210L;
+          default -> 0xff7d81e20ba04e80L;
         };
     hasTrust = !isFifth && !release.equals("sixth");
   }

@@ -221,14 +221,15 @@ class WatchRollingIT {
     PackagedProgram first =
         agent(
             nodes.get(0),
-            "watch: {dir: %s, rolling: on, verify: [/bin/sh, -c, 'echo secret $ROLLOUT_KEYS $ROLLOUT_BATCH $ROLLOUT_NODES | tee -a %s; exit 3']}\n"
-                .formatted(folder.resolve("tree"), calls));
+            "watch: {dir: %s, rolling: on, verify: [/bin/sh, -c, 'env >%s; echo secret $ROLLOUT_KEYS $ROLLOUT_BATCH $ROLLOUT_NODES | tee -a %s; exit 3']}\n"
+                .formatted(folder.resolve("tree"), folder.resolve("variables"), calls));
     awaitLastRun(1);
     write("{\"n\": 2}");
     String failure = "the verification command exited with status 3; correct the value";
     first.awaitErr(failure);
     assertThat(calls).content().matches("secret db 1 web[12]\n");
     assertThat(first.err()).doesNotContain("secret db");
+    assertHasReleasedVariables(folder.resolve("variables"));
     awaitLastRun(1);
     List<Integer> runs = runs();
 
@@ -239,5 +240,17 @@ class WatchRollingIT {
     PackagedProgram unused = agent(nodes.get(0), "");
     follower(nodes.get(1)).awaitErr(failure);
     assertThat(runs()).isEqualTo(runs);
+  }
+
+  /** Compares an environment with the one that the eighth release set for another key and node. */
+  private void assertHasReleasedVariables(Path environment) {
+    String command = "tar xzOf eighth.tar.gz serf-handler-data/expected/r9-variables.txt";
+    PackagedProgram tar = programs.shell(Path.of("..", "compat", "data"), command);
+    assertThat(tar.status()).isZero();
+    String patterns =
+        tar.out().replace("=app", "=db").replace("=r9", "=web[12]").replace("0.0.19", "[0-9.]+");
+    for (String pattern : patterns.lines().toList()) {
+      assertThat(environment).content().containsPattern("(?m)^" + pattern + "$");
+    }
   }
 }

@@ -52,7 +52,9 @@ final class OldNode implements AutoCloseable {
    *     {@code fifth}, {@code r4}, which has containers and whose daemon was killed; or, since
    *     {@code sixth}, {@code r5}, which prefers its zone and has lost most nodes, or {@code r7},
    *     which is a clone; or, since {@code seventh}, {@code r8}, which has the key-value API and a
-   *     Java handler
+   *     Java handler; or, since {@code eighth}, {@code r9}, which has purged a key, replaced
+   *     signatures and rejected a value, {@code r10}, which runs without the daemon, or {@code
+   *     r11}, which has a journal of its key table
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -89,7 +91,7 @@ final class OldNode implements AutoCloseable {
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
       } else if (file.endsWith("record.json")) {
         text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
-      } else if (file.endsWith("key-index.json")) {
+      } else if (file.endsWith("key-index.json") && version.equals("seventh")) {
         text = text.replaceFirst("[0-9]+", String.valueOf(KEY_INDEX));
       } else if (file.startsWith(file(".serf-handler/ttl-checks"))) {
         text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);

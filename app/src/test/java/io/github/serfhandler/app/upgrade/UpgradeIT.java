@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.app.LiveFiles;
 import io.github.serfhandler.app.PackagedProgram;
@@ -8,12 +9,22 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.EarlierSignatures;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Timeout;
@@ -40,7 +51,8 @@ class UpgradeIT {
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth", "seventh"})
+  @ValueSource(
+      strings = {"first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth"})
   void readsWhatIsStoredWithoutAnAgent(String version) throws IOException {
     for (String name : List.of("n1", "s1")) {
       try (OldNode node = new OldNode(programs, temp.resolve(name), version, name)) {
@@ -60,7 +72,8 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth", "sixth", "seventh"})
+  @ValueSource(
+      strings = {"first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth"})
   void continuesWhatTheOldAgentsDid(String version) throws IOException {
     try (OldNode signed = new OldNode(programs, temp.resolve("s1"), version, "s1");
         OldNode node = new OldNode(programs, temp.resolve("n1"), version, "n1")) {
@@ -109,7 +122,7 @@ class UpgradeIT {
    * records.
    */
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh", "eighth"})
   void keepsRecordsAndCheckStates(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       Path expected = node.beside("expected/r1-services.json");
@@ -138,7 +151,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh", "eighth"})
   void keepsAFailedNodeCheckAndNodeMaintenance(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r3")) {
       PackagedProgram agent = restart(node);
@@ -150,7 +163,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh", "eighth"})
   void keepsAuthorsMessagesAndArchivedDeletions(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       String history = node.run("config", "history", "shop", "db", "--format=json");
@@ -165,7 +178,7 @@ class UpgradeIT {
 
   /** Docker is not running, so the containers are known only from the saved registrations. */
   @ParameterizedTest
-  @ValueSource(strings = {"fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fifth", "sixth", "seventh", "eighth"})
   void keepsTheJournalTtlReportsAndContainersAfterACrash(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r4")) {
       Path registrations = node.file(".serf-handler/registrations.json");
@@ -195,7 +208,7 @@ class UpgradeIT {
 
   /** Scripts read tables by position, so a new column must be the last. */
   @ParameterizedTest
-  @ValueSource(strings = {"fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fifth", "sixth", "seventh", "eighth"})
   void keepsTheOrderOfColumns(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       PackagedProgram agent = restart(node);
@@ -215,7 +228,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fifth", "sixth", "seventh", "eighth"})
   void writesTheSameBackup(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r4")) {
       assertContains(node.run("config", "export"), node.beside("expected/r4-backup.json"));
@@ -223,7 +236,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"sixth", "seventh"})
+  @ValueSource(strings = {"sixth", "seventh", "eighth"})
   void readsAndContinuesTheHistory(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r5")) {
       List<JsonValue> printed = parsed(Files.readString(node.beside("expected/r5-changes.json")));
@@ -252,7 +265,7 @@ class UpgradeIT {
 
   /** The node prefers Berlin, where the mass-loss guard retains only unreachable web instances. */
   @ParameterizedTest
-  @ValueSource(strings = {"sixth", "seventh"})
+  @ValueSource(strings = {"sixth", "seventh", "eighth"})
   void keepsZonesAndUnreachableInstances(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r5")) {
       Path services = node.file("services.json");
@@ -276,7 +289,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"sixth", "seventh"})
+  @ValueSource(strings = {"sixth", "seventh", "eighth"})
   void keepsTheReasonsOfDrainsAndTheOptionsForHaproxy(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r5")) {
       Files.delete(node.beside("r5-haproxy.cfg"));
@@ -293,7 +306,7 @@ class UpgradeIT {
 
   /** The original is not running, so only the saved identity shows that the node is a clone. */
   @ParameterizedTest
-  @ValueSource(strings = {"sixth", "seventh"})
+  @ValueSource(strings = {"sixth", "seventh", "eighth"})
   void remembersACloneADamagedFileAndAnExhaustedHeap(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r7")) {
       Path problems = node.file(".serf-handler/problems.json");
@@ -325,7 +338,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "seventh")
+  @ValueSource(strings = {"seventh", "eighth"})
   void repeatsOnlyTheFailedCallOfAJavaHandler(String version) throws IOException {
     try (OldNode node = applicationNode(version)) {
       Path calls = Files.writeString(node.beside("changes.txt"), "");
@@ -338,7 +351,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "seventh")
+  @ValueSource(strings = {"seventh", "eighth"})
   void keepsACheckThatCannotRun(String version) throws IOException {
     try (OldNode node = applicationNode(version)) {
       PackagedProgram agent = restart(node, "cache");
@@ -350,7 +363,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "seventh")
+  @ValueSource(strings = {"seventh", "eighth"})
   void remembersThatAFailedNodeIsEphemeral(String version) throws IOException {
     try (OldNode node = applicationNode(version)) {
       String saved = Files.readString(node.file(".serf-handler/" + KnownNodes.FILE));
@@ -359,7 +372,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "seventh")
+  @ValueSource(strings = {"seventh", "eighth"})
   void endsTheDrainOfAShutdown(String version) throws IOException {
     try (OldNode node = applicationNode(version)) {
       for (String file : List.of("drained.json", "drain-owners.json", "drain-reasons.json")) {
@@ -371,6 +384,64 @@ class UpgradeIT {
 
       assertThat(node.runWithAnyStatus("checks").out()).contains("cache").doesNotContain("drained");
       assertNothingWasReported(agent, node);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "eighth")
+  void keepsTheIndexesOfKeysAfterACrash(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r11")) {
+      PackagedProgram agent = node.startAgent().awaitErr("HTTP API listening");
+
+      assertContains(node.get("/v1/kv/shop/k1?recurse"), node.beside("expected/r11-keys.json"));
+      assertThat(agent.terminate()).isZero();
+      assertThat(node.putAside()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "eighth")
+  void keepsPurgeMarkersAndReplacedSignatures(String version) throws Exception {
+    try (OldNode node = new OldNode(programs, temp, version, "r9")) {
+      Clock clock = Clock.systemUTC();
+      ConfigStore store =
+          new ConfigStore(
+              node.file(""), new FileStore(clock, notice -> {}), clock, 5, notice -> {});
+      String settings = Files.readString(node.beside("r9.yml"));
+      Trust onlyNew =
+          Trust.of(List.of(PublicKey.parse(settings.replaceFirst("(?s).*(new:[\\w-]+).*", "$1"))));
+      Replica replica = new Replica(store, onlyNew, UpdateValidator.ACCEPT_ALL);
+
+      Update resigned = replica.newest(Key.parse("shop/resigned")).orElseThrow();
+      assertThat(onlyNew.hasSigned(resigned.key(), resigned.version(), resigned.signature()))
+          .isTrue();
+      assertThat(store.entry(Key.parse("shop/twice")).orElseThrow().earlier().signatures())
+          .extracting(EarlierSignatures.Numbered::number)
+          .containsExactly(1L);
+      assertThatThrownBy(
+              () -> store.offer(Update.of(Key.parse("shop/leaked"), 1, JsonObject.EMPTY)))
+          .hasMessageContaining("purged up to version 2");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "eighth")
+  void remembersThatAValueFailedItsVerification(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r9")) {
+      PackagedProgram agent =
+          node.startAgent().awaitErr("the verification command exited with status 3");
+
+      assertThat(agent.terminate()).isZero();
+      assertThat(node.beside("variables.txt")).as("the output of the command").doesNotExist();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "eighth")
+  void reportsAFailedRunWithoutTheDaemon(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r10")) {
+      assertThat(node.runWithAnyStatus("status", "--format=json").out())
+          .contains("run_failed", "deploy");
     }
   }
 

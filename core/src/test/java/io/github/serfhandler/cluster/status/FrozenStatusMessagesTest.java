@@ -275,6 +275,7 @@ class FrozenStatusMessagesTest {
               case FIFTH -> "2026-12-28T05:47:03Z";
               case SIXTH -> "2026-12-30T07:57:09Z";
               case SEVENTH -> "2026-12-31T19:20:53Z";
+              case EIGHTH -> "2027-01-02T03:29:17Z";
             });
     DownReasons reasons = reasons("m1", "by root");
     assertThat(

@@ -1,5 +1,6 @@
 package io.github.serfhandler.haproxy.traffic;
 
+import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static io.github.serfhandler.testing.FrozenMessages.SEVENTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,10 +10,13 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads and writes the messages in which released load balancers report their requests. */
 class FrozenTrafficMessagesTest {
@@ -60,9 +64,31 @@ class FrozenTrafficMessagesTest {
   }
 
   @Test
-  void readsAndWritesTheProblemsInStatusResponses() {
+  void readsAndWritesTheTrafficOfABatch() {
+    String name = "traffic/" + TrafficQuery.NAME;
+    for (Message frozen : EIGHTH.all(name, "query")) {
+      assertThat(TrafficQuery.parse(frozen.bytes()).payload())
+          .asString(UTF_8)
+          .isEqualTo(frozen.text());
+    }
+    for (Message frozen : EIGHTH.all(name, "response")) {
+      assertThat(TrafficReport.parse(frozen.bytes()).payload())
+          .asString(UTF_8)
+          .isEqualTo(frozen.text());
+    }
+    assertThat(TrafficQuery.parse(EIGHTH.find(name, "query", "\"n\":1").bytes()).nodes())
+        .containsExactly(TrafficQuery.alias("m4"));
+    assertThat(TrafficReport.parse(EIGHTH.find(name, "response", "outlier").bytes()).seen())
+        .isEqualTo(new FailureRate(39, 54));
+    byte[] marked = EIGHTH.find("traffic/service_reach", "response", TrafficQuery.NAME).bytes();
+    assertThat(RequestQuery.isFromObserver(marked, TrafficQuery.NAME)).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SEVENTH", "EIGHTH"})
+  void readsAndWritesTheProblemsInStatusResponses(FrozenMessages release) {
     List<Problem> problems = new ArrayList<>();
-    for (Message frozen : SEVENTH.all("traffic/" + NodeStatus.QUERY, "response")) {
+    for (Message frozen : release.all("traffic/" + NodeStatus.QUERY, "response")) {
       if (!frozen.text().contains("\"keyring\":")) { // See FrozenMembershipTest.
         NodeStatus status = NodeStatus.parse(frozen.bytes());
         assertThat(status.payload()).asString(UTF_8).isEqualTo(frozen.text());

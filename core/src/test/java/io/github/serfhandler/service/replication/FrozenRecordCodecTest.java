@@ -28,10 +28,14 @@ class FrozenRecordCodecTest {
     this.release = release;
   }
 
-  /** Returns the messages with a field that m1 received about a node. */
+  /**
+   * Returns the messages with a field that m1 or m2 received about a node. The capture keeps only
+   * one of the identical messages to both.
+   */
   private List<JsonObject> received(String node, String field) {
     return release.all("node_record", "direct").stream()
-        .filter(frozen -> frozen.node().equals("m1") && !frozen.text().startsWith("node_test "))
+        .filter(frozen -> List.of("m1", "m2").contains(frozen.node()))
+        .filter(frozen -> !frozen.text().startsWith("node_test "))
         .map(frozen -> RecordMessage.read(RecordMessage.text(frozen.bytes())))
         .filter(
             json -> json.member(field).isPresent() && json.required("node").asText().equals(node))

@@ -1,5 +1,6 @@
 package io.github.serfhandler.service.replication;
 
+import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -247,7 +248,7 @@ class FrozenRecordMessagesTest {
   void acceptsARecordThatItsOwnerSendsUnasked() {
     assumeTrue(hasFormat(), "the sixth release added this");
     // The capture keeps only one of the identical messages to all nodes.
-    String receiver = release == SIXTH ? "m2" : "m1";
+    String receiver = release == SIXTH || release == EIGHTH ? "m2" : "m1";
     JsonObject offer =
         receivedBy(receiver).filter(json -> isRecordOf("m6", json)).findFirst().orElseThrow();
     assertThat(offer.member("id")).isEmpty();

@@ -35,7 +35,7 @@ class FrozenStatusResponsesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh"})
+  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh", "eighth"})
   void decidesByTheReasonWhetherTheNodesOnlyNeedTime(String release) throws IOException {
     assertThat(summary(release, "\"why\":\"waiting for ", "shop", "slow")).contains("; wait");
     assertThat(summary(release, ": waiting for ", "shop")).contains("; wait");

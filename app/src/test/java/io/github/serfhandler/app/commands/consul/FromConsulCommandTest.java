@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.util.http.TlsFiles;
@@ -70,6 +71,28 @@ class FromConsulCommandTest {
                         text(one, "message"),
                         text(one, "step")))
         .collect(Collectors.joining("\n"));
+  }
+
+  /** The wording may change, and there may be more fields and findings. */
+  @ParameterizedTest
+  @ValueSource(strings = {"plain", "blocked", "restricted"})
+  void keepsTheJsonOfTheEighthRelease(String recording) throws IOException {
+    consul.load(recording);
+    Path file = Path.of("..", "compat", "setup", "eighth", "from-consul", recording + ".json");
+    JsonValue before = JsonValue.parse(Files.readString(file));
+
+    JsonValue now = JsonValue.parse(run("--format=json").out());
+
+    assertThat(now.required("ok")).isEqualTo(before.required("ok"));
+    for (JsonValue old : before.required("findings").asArray()) {
+      assertThat(now.required("findings").asArray().elements())
+          .filteredOn(one -> one.required("topic").equals(old.required("topic")))
+          .filteredOn(one -> one.required("kind").equals(old.required("kind")))
+          .as(old.compact())
+          .anyMatch(
+              one ->
+                  one.asObject().members().keySet().containsAll(old.asObject().members().keySet()));
+    }
   }
 
   @Test
@@ -255,6 +278,20 @@ class FromConsulCommandTest {
     Files.writeString(file, "{dns.domain: mine}");
     assertThatThrownBy(() -> new SettingsEditor(file, findings).edit(agent, root))
         .hasMessageContaining("nothing was changed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, '', 1", "1, 'dns.a_record_limit: 3', 3", "-1, '', 0", "99999999999, '', 0"})
+  void copiesTheLimitOfDnsRecords(String limit, String own, int expected) throws Exception {
+    Path file = Files.writeString(root.resolve("settings.yml"), own);
+    consul.replace("/v1/agent/self", "\"DNSARecordLimit\":0", "\"DNSARecordLimit\":" + limit);
+    ConsulAgent agent = ConsulAgent.read(new ConsulEnvironment(consul.variables).client());
+
+    Files.writeString(file, new SettingsEditor(file, new Findings()).edit(agent, root));
+
+    assertThat(SettingsEditor.load(file).value(SettingsTable.DNS_A_RECORD_LIMIT))
+        .isEqualTo(expected);
+    assertThat(report(0)).doesNotContain("step dns");
   }
 
   @Test
