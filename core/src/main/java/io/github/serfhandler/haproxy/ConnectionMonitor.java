@@ -125,20 +125,14 @@ public final class ConnectionMonitor {
     return Problem.of(Problem.Severity.NOTE, ProblemCode.CONNECTIONS_UNMANAGED, text);
   }
 
-  private String whyUnmanaged(ServiceName service) {
-    return withoutSocket.stream()
-        .filter(file -> file.uses(service))
-        .map(file -> file.balancer() + " has no runtime socket through which to count or end them")
-        .findFirst()
-        .orElse("");
-  }
-
   /** Counts the connections of this node's load balancers to drained instances. */
   public OpenConnections remaining(List<Instance> drained) {
     OpenConnections total = OpenConnections.NONE;
     for (Instance one : drained) {
       ServiceName name = new ServiceName(one.source().product(), one.source().service());
-      total = total.plus(OpenConnections.unknown(whyUnmanaged(name)));
+      for (Renderer file : withoutSocket.stream().filter(any -> any.uses(name)).toList()) {
+        total = OpenConnections.unknown(file.balancer() + " has no runtime socket to count them");
+      }
     }
     try {
       for (ConnectionCloser closer : closers.values()) {

@@ -76,6 +76,14 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /**
+   * @deprecated Use {@link #HaproxyRenderer(HaproxySettings, boolean, List)}.
+   */
+  @Deprecated(since = "0.1", forRemoval = false)
+  public HaproxyRenderer(HaproxySettings settings, boolean isGraceful) {
+    this(settings, isGraceful, List.of());
+  }
+
+  /**
    * Creates a renderer for a file that HAProxy loads after files of the user.
    *
    * @param isGraceful whether each section gets the options that keep requests from failing when a
@@ -215,7 +223,7 @@ public final class HaproxyRenderer implements Renderer {
     StringBuilder out = new StringBuilder();
     if (isGraceful) {
       out.append(graceful.lines(kind.mode));
-      if (kind.hasFrontend && kind.mode != Mode.TCP) {
+      if (kind.hasFrontend && kind.mode == Mode.HTTP) {
         out.append("    option idle-close-on-response\n");
       }
     }

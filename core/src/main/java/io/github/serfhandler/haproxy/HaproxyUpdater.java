@@ -145,9 +145,6 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   private @Nullable Settled settled;
 
-  /** The {@link RunningServer#path} of each server with connections. Guarded by this object. */
-  private final Set<String> withConnections = new HashSet<>();
-
   /**
    * Creates an updater.
    *
@@ -324,8 +321,10 @@ public final class HaproxyUpdater implements LiveUpdate {
     String state;
     List<RunningServer> actual;
     UpdatePlan plan;
+    boolean isCounted = false;
     boolean mayMarkDown = options.allowsMarkingDown();
     long waitedMillis = 0;
+    Map<String, Integer> connections = new HashMap<>();
     do {
       state = socket.send("show servers state");
       actual = RuntimeResponses.servers(state);
@@ -334,7 +333,7 @@ public final class HaproxyUpdater implements LiveUpdate {
         actual = RuntimeResponses.servers(state);
       }
       // Slots with connections are filled last, because connections are judged by that address.
-      actual = actual.stream().sorted(Comparator.comparing(this::hasConnections)).toList();
+      actual.sort(Comparator.comparing(one -> connections.getOrDefault(one.path(), 0) > 0));
       plan =
           new UpdatePlan(
               desired,
@@ -342,7 +341,10 @@ public final class HaproxyUpdater implements LiveUpdate {
               mayDrain(snapshot, actual),
               name -> mayMarkDown && requests.hasStickyClients(name));
       Optional<String> unapplied = plan.addresses.stream().filter(done::contains).findFirst();
-      if (unapplied.isEmpty()) {
+      if (!plan.addresses.isEmpty() && !isCounted) {
+        connections.putAll(RuntimeResponses.connections(socket.send("show stat -1 4 -1")));
+        isCounted = true; // The next plan chooses the slots with these counts.
+      } else if (unapplied.isEmpty()) {
         socket.run(plan.commands);
         done.addAll(plan.commands);
       } else if (waitedMillis < timeout.toMillis()) {
@@ -387,10 +389,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     return updateCompletely(snapshot, inputs, now);
   }
 
-  /** Also records which of the servers have connections. */
   private Inputs readInputs() throws LiveUpdateException, InterruptedException {
     String statistics = socket.send("show stat -1 4 -1 no-maint");
-    rememberConnections(statistics);
+
     return new Inputs(
         Stream.concat(settings.file().stream(), settings.stateFile().stream())
             .map(FileFingerprint::of)
@@ -418,11 +419,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     saveProblem = problem;
     String statistics = socket.send("show stat -1 4 -1");
     List<Unreached> unreached = unreached(desired, actual, RuntimeResponses.checks(statistics));
-    synchronized (this) {
-      withConnections.clear();
-      rememberConnections(statistics);
-    }
-    if (closer.worker == null) {
+
+    if (closer.worker == null) { // For example, the file belongs to a Java handler.
       ConnectionCloser.Step step = closer.step();
       done.addAll(step.done());
       done.addAll(step.failures());
@@ -449,22 +447,6 @@ public final class HaproxyUpdater implements LiveUpdate {
       settled = new Settled(inputs, plan, begin, result);
     }
     return result;
-  }
-
-  private synchronized void rememberConnections(String statistics) throws LiveUpdateException {
-    RuntimeResponses.connections(statistics)
-        .forEach(
-            (path, count) -> {
-              if (count > 0) {
-                withConnections.add(path);
-              } else {
-                withConnections.remove(path);
-              }
-            });
-  }
-
-  private boolean hasConnections(RunningServer server) {
-    return !withConnections.isEmpty() && withConnections.contains(server.path());
   }
 
   /**

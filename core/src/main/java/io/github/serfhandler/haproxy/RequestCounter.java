@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * requests succeed once they have good headers and have ended. For example, five attempts with five
  * 2xx responses, two aborts and one open connection are two errors and two successes so far.
  *
+ * <p>gRPC differs in two ways. A stream may get its headers only with its first message, so only
+ * recent calls count as waiting. Calls time out at their client instead of in HAProxy, so one that
+ * is cancelled before any response is a failure.
+ *
  * <p>{@code RequestCountingIT} has the table of cases from which the rules are derived.
  */
 final class RequestCounter {
@@ -40,6 +44,8 @@ final class RequestCounter {
 
   /** For how many readings a gRPC call without a response counts as waiting. */
   private static final int MAX_CALL_READINGS = 5;
+
+  private final boolean isGrpc;
 
   /** By how much the last readings have raised the number of requests without a response. */
   private final long[] recentlyUnanswered = new long[MAX_CALL_READINGS];
@@ -61,6 +67,10 @@ final class RequestCounter {
 
   /** A lower bound of the requests that have caused no event since their attempt. */
   private long unexplained;
+
+  RequestCounter(boolean isGrpc) {
+    this.isGrpc = isGrpc;
+  }
 
   /** Returns the previous reading; null before the first. */
   @Nullable ServerStatistics last() {
@@ -103,16 +113,6 @@ final class RequestCounter {
     return sample;
   }
 
-  /**
-   * Corrects the latest sample of a gRPC server, which sends the headers of a stream only with its
-   * first message. A server that hangs differs in that new calls keep going unanswered, even if
-   * their clients cancel them at a deadline.
-   */
-  Sample withoutQuietStreams(Sample sample) {
-    long recent = Arrays.stream(recentlyUnanswered).sum();
-    return new Sample(sample.ended(), sample.started(), max(0, recent));
-  }
-
   /** In TCP mode, a reset is a normal way to end a connection. */
   private Sample connections(ServerStatistics row) {
     long started = started(row);
@@ -145,7 +145,7 @@ final class RequestCounter {
         new RequestCounts(succeeded, errors, moved, 0, clientErrors, 0),
         // The end of a body must not look like the response to another request that still waits.
         max(started(row), waiting - waitedBefore + succeeded + errors + moved),
-        waiting);
+        isGrpc ? clamp(Arrays.stream(recentlyUnanswered).sum(), waiting) : waiting);
   }
 
   /** Returns the number of new requests since the previous reading. */
@@ -188,7 +188,7 @@ final class RequestCounter {
    */
   private long dropped(ServerStatistics row, long unanswered) {
     long before = unexplained - lastOpen();
-    unexplained = max(0, unexplained + unanswered - rise(row, CLIENT_ABORTS));
+    unexplained = max(0, unexplained + unanswered - (isGrpc ? 0 : rise(row, CLIENT_ABORTS)));
     boolean isReconnecting = repeated(row) > 0 && rise(row, RESPONSE_ERRORS) == 0;
     long dropped = isReconnecting ? 0 : clamp(before, unexplained - row.open());
     unexplained -= dropped;

@@ -4,6 +4,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
+import io.github.serfhandler.haproxy.HaproxySettings.Mode;
 import io.github.serfhandler.haproxy.ServerStatistics.Counter;
 import io.github.serfhandler.haproxy.traffic.Affinity;
 import io.github.serfhandler.haproxy.traffic.Sample;
@@ -222,16 +223,8 @@ final class RequestSampler {
     if (mismatch.isPresent()) {
       problems.replaceAll(one -> one.fix(mismatch.get().remedy()));
       problems.add(0, mismatch.get());
-    } else if (!problems.isEmpty() && isGrpc(watched)) {
-      problems.replaceAll(
-          one -> one.fix(one.remedy() + "; protocol: grpc needs HTTP/2 without TLS"));
     }
     return problems;
-  }
-
-  private boolean isGrpc(Watched watched) {
-    return settings.mode(watched.service, Backend.isH2c(watched.desired))
-        == HaproxySettings.Mode.GRPC;
   }
 
   /** Returns whether a backend has clients that the weight 0 does not move. */
@@ -393,17 +386,17 @@ final class RequestSampler {
       Watched watched, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     Map<Instance, Sample> samples = new LinkedHashMap<>();
     Map<String, RequestCounter> next = new HashMap<>();
-    boolean isGrpc = isGrpc(watched);
+    Mode mode = settings.mode(watched.service, Backend.isH2c(watched.desired));
     for (ServerStatistics row : rows) {
       RequestCounter counter = watched.servers.get(row.name());
       ServerStatistics last = counter == null ? null : counter.last();
       boolean isKnown = last == null ? watched.startsAtZero : row.continues(last);
       if (counter == null || !isKnown || counter.isResetIn(row)) {
-        counter = new RequestCounter();
+        counter = new RequestCounter(mode == Mode.GRPC);
       }
       next.put(row.name(), counter);
       Sample sample = isKnown ? counter.next(row) : counter.skip(row);
-      sample = isGrpc ? counter.withoutQuietStreams(sample) : sample;
+
       Instance instance = wanted.get(row.endpoint());
       if (instance != null && row.isUsable()) {
         samples.put(instance, sample.withSkipped(watched.skipped));

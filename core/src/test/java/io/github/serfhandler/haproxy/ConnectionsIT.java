@@ -161,6 +161,16 @@ class ConnectionsIT {
   }
 
   @Test
+  void fillsASlotWithConnectionsLast() throws Exception {
+    meta = Map.of();
+    start(true, true, State.UP);
+    HeldConnection held = connect(0);
+    assertThat(updater().update(snapshot(State.NODE_FAILED, State.UP)).done())
+        .contains("spare1 addr");
+    assertThat(held.isOpen()).isTrue();
+  }
+
+  @Test
   void leavesSeveralActiveInstancesAloneUntilOneIsSilent() throws Exception {
     start(true, true, State.UP, State.FAILING);
     HeldConnection former = connect(0);

@@ -199,7 +199,7 @@ class ProtocolsIT {
           unanswered.client().close();
         }
       }
-      if (second == 49) {
+      if (second == 49 || (cancels && second > 49 && second % 5 == 0)) {
         completeCall();
       }
       time.addAndGet(Duration.ofSeconds(1).toNanos());

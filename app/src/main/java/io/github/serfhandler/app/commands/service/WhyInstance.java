@@ -210,16 +210,10 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
         InstanceState.of(node.status(), service, reported.orElse(Reason.NONE)).describe(why);
     Catalog catalog = known.snapshot.catalog();
     boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
-    if (service.isStandby()
-        && !ServiceMetadata.isActiveStandby(service.metadata().labels().meta())) {
-      return condition(
-          Result.FAIL,
-          "service",
-          reason + "; its server is the active instance of another service",
-          "");
-    } else if (service.isStandby() && hasHealthy) {
+    boolean hasRoles = ServiceMetadata.isActiveStandby(service.metadata().labels().meta());
+    if (service.isStandby() && hasHealthy) {
       return condition(Result.FAIL, "service", reason + "; another instance is active", "");
-    } else if (service.isStandby()) {
+    } else if (service.isStandby() && hasRoles) {
       reason += "; no instance is active, and an active/standby service does not fail open";
     } else if (service.starting() && !hasHealthy && known.index.count(service) > 1) {
       reason +=
