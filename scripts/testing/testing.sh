@@ -41,3 +41,13 @@ faults_skip() {
 order_tests() {
   awk '!/^#/ { printf "1,%d000,%s,all\n", $1, $2 }' scripts/testing/test-times | tee "$1/.surefire-unit" >"$1/.surefire-integration"
 }
+
+# Installs what scripts/checks/check-shop needs. Most of these packages have no command on the PATH.
+need_shop_packages() {
+  set -- serf:serf haproxy:haproxy dig:bind9-dnsutils curl:curl ip:iproute2 pgrep:procps
+  for package in postgresql redis-server python3-aiohttp python3-grpcio python3-grpc-tools python3-psycopg2 \
+    python3-pkg-resources python3-redis python3-websocket; do
+    dpkg-query -s "$package" 2>/dev/null | grep -q '^Status: .* installed' || set -- "$@" "$package:$package"
+  done
+  require "$@"
+}
