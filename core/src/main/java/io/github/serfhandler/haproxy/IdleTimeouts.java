@@ -97,7 +97,7 @@ record IdleTimeouts(GracefulOptions graceful, boolean isGraceful) {
     if (hasFrontend && isPreset("client")) {
       lines.add("timeout client " + idle);
       // HAProxy 2.6 can leave an unused channel in an old process, whose servers become outdated.
- addUnlessChosen(lines, "http-keep-alive", UNWATCHED);
+      addUnlessChosen(lines, "http-keep-alive", UNWATCHED);
       addUnlessChosen(lines, "http-request", "1m");
     }
     if (graceful.lacks("no option abortonclose")) {

@@ -36,7 +36,8 @@ class RequestCountingIT {
   @TempDir private Path dir;
   private final int port = FreePort.find();
   private final TestWebServer peer = TestWebServer.start("127.0.0.1");
-  private final List<RequestCounter> counters = List.of(new RequestCounter(/* isGrpc= */ false), new RequestCounter(/* isGrpc= */ false));
+  private final List<RequestCounter> counters =
+      List.of(new RequestCounter(/* isGrpc= */ false), new RequestCounter(/* isGrpc= */ false));
   private final List<Boolean> outcomes = new ArrayList<>();
   private final List<Sample> samples = new ArrayList<>();
   private ScriptedWebServer server;
