@@ -83,7 +83,7 @@ final class OldProcesses {
       held.add(new OldProcess(session));
       current = null;
     }
-    for (OldProcess process : held) {
+    for (OldProcess process : List.copyOf(held)) {
       if (showsOrHasEnded(process.channel, "CurrConns: 0")) {
         process.channel.close();
         held.remove(process);
