@@ -494,6 +494,8 @@ class OperatorFaultsIT {
           clone.awaitMembers("alive", 6);
         });
     remove(clone);
+    // A node that has missed the leave message lists the machine as failed until Serf's next sync.
+    long unused = new Reading().await();
   }
 
   /** Removes a machine permanently, following the documented procedure. */
