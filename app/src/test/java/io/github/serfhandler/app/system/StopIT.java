@@ -98,6 +98,7 @@ class StopIT {
     node.setTag("svc", "p/web:82");
     Waiting.until(
         "the old one writes", () -> assertThat(conf().text("services.json")).contains("82"));
+    old.awaitErr("p/web:82 entered rotation"); // The history is logged in the background.
     assertThat(next.isRunning()).isTrue();
     assertThat(next.err()).doesNotContain("answers");
 
