@@ -9,6 +9,7 @@ import static io.github.serfhandler.haproxy.ServerStatistics.Counter.REDISPATCHE
 import static io.github.serfhandler.haproxy.ServerStatistics.Counter.RESPONSE_ERRORS;
 import static io.github.serfhandler.haproxy.ServerStatistics.Counter.RETRIES;
 import static io.github.serfhandler.haproxy.ServerStatistics.Counter.SERVER_ABORTS;
+import static io.github.serfhandler.haproxy.ServerStatistics.Counter.STATUS_3XX;
 import static io.github.serfhandler.haproxy.ServerStatistics.Counter.STATUS_4XX;
 import static io.github.serfhandler.haproxy.ServerStatistics.Counter.STATUS_5XX;
 import static java.lang.Math.max;
@@ -141,8 +142,9 @@ final class RequestCounter {
 
     long errors = failed + rise(row, CONNECT_ERRORS);
     long clientErrors = min(succeeded, rise(row, STATUS_4XX));
+    long redirects = min(succeeded - clientErrors, rise(row, STATUS_3XX));
     return new Sample(
-        new RequestCounts(succeeded, errors, moved, 0, clientErrors, 0),
+        new RequestCounts(succeeded, errors, moved, 0, clientErrors, redirects, 0),
         // The end of a body must not look like the response to another request that still waits.
         max(started(row), waiting - waitedBefore + succeeded + errors + moved),
         isGrpc ? clamp(Arrays.stream(recentlyUnanswered).sum(), waiting) : waiting);

@@ -286,7 +286,7 @@ final class RequestSampler {
       Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
       needsUpdate |= findLeaks(watched, wanted, rows, now);
-      suspects.addAll(watched.traffic.record(samples(watched, wanted, rows), isEjecting, now));
+      suspects.addAll(watched.traffic.record(samples(watched, wanted, rows), 0, isEjecting, now));
       Set<Instance> ejected = watched.traffic.ejected();
       needsUpdate |= !ejected.equals(before) || hasWrongWeight(ejected, wanted, rows);
       forgetLeaks(watched, now);

@@ -39,6 +39,7 @@ record ServerStatistics(
     INFORMATIONAL("hrsp_1xx"),
     /** The headers of a final response without a 5xx status, whatever happens to its body. */
     GOOD_HEADERS("hrsp_2xx hrsp_3xx hrsp_4xx hrsp_other"),
+    STATUS_3XX("hrsp_3xx"),
     STATUS_4XX("hrsp_4xx"),
     /** Omits the responses that HAProxy generates. */
     STATUS_5XX("hrsp_5xx"),

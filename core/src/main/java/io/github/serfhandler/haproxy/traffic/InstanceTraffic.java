@@ -108,7 +108,7 @@ final class InstanceTraffic {
         isSilent(now) ? new RequestCounts(0, 0, 0, sample.started()) : sample.ended();
     long skippedMillis = Math.min(waitedBefore, waiting) * sample.skipped() * 1000;
     history.add(
-        counts.plus(new RequestCounts(0, 0, 0, 0, 0, waiting * millis + skippedMillis)), now);
+        counts.plus(new RequestCounts(0, 0, 0, 0, 0, 0, waiting * millis + skippedMillis)), now);
   }
 
   String alias() {

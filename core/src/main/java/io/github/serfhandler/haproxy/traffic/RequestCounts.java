@@ -10,6 +10,7 @@ package io.github.serfhandler.haproxy.traffic;
  * @param redispatched the requests that the load balancer had to send to another instance
  * @param unanswered the requests that were sent while the instance responded to none
  * @param clientErrors those of {@code succeeded} that had a 4xx status
+ * @param redirects those of {@code succeeded} that had a 3xx status
  * @param waitMillis the time that requests have waited for a response, estimated from samples
  */
 public record RequestCounts(
@@ -18,11 +19,12 @@ public record RequestCounts(
     long redispatched,
     long unanswered,
     long clientErrors,
+    long redirects,
     long waitMillis) {
   public static final RequestCounts NONE = new RequestCounts(0, 0, 0, 0);
 
   public RequestCounts(long succeeded, long errors, long redispatched, long unanswered) {
-    this(succeeded, errors, redispatched, unanswered, 0, 0);
+    this(succeeded, errors, redispatched, unanswered, 0, 0, 0);
   }
 
   RequestCounts plus(RequestCounts other) {
@@ -32,6 +34,7 @@ public record RequestCounts(
         redispatched + other.redispatched,
         unanswered + other.unanswered,
         clientErrors + other.clientErrors,
+        redirects + other.redirects,
         waitMillis + other.waitMillis);
   }
 
@@ -42,6 +45,7 @@ public record RequestCounts(
         redispatched - other.redispatched,
         unanswered - other.unanswered,
         clientErrors - other.clientErrors,
+        redirects - other.redirects,
         waitMillis - other.waitMillis);
   }
 

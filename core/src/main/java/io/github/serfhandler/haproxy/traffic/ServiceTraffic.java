@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -59,6 +59,7 @@ public final class ServiceTraffic {
   private final String service;
   private final Affinity affinity;
   private final Map<Instance, InstanceTraffic> instances = new LinkedHashMap<>();
+  private final ClientResults clients = new ClientResults();
   private final EjectionGuard guard = new EjectionGuard();
   private @Nullable Problem overload;
   private long overloadedAt;
@@ -81,11 +82,12 @@ public final class ServiceTraffic {
   /**
    * Adds a sample of each usable instance, and judges them.
    *
+   * @param unserved the requests since the last call for which the load balancer found no instance
    * @param isEjecting whether outliers are ejected, rather than only reported
    * @return the instances whose errors or silence justify an early health check
    */
   public synchronized List<Instance> record(
-      Map<Instance, Sample> samples, boolean isEjecting, long now) {
+      Map<Instance, Sample> samples, long unserved, boolean isEjecting, long now) {
     mayEject = isEjecting;
     retain(samples.keySet());
     samples.forEach(
@@ -96,6 +98,11 @@ public final class ServiceTraffic {
           one.record(sample, now);
           total = total.plus(sample.ended().forClients());
         });
+    clients.history.add(
+        select(one -> one.isUsable).stream()
+            .map(one -> one.latest(now))
+            .reduce(new RequestCounts(0, unserved, 0, 0), RequestCounts::plus),
+        now);
     instances.values().removeIf(one -> now - one.seenAt > ABSENT_NANOS);
     sampledAt = now;
     List<InstanceTraffic> used = used();
@@ -405,9 +412,9 @@ public final class ServiceTraffic {
     return service;
   }
 
-  /** Passes the instances to a reader, while no sample changes them. */
-  synchronized void inspect(Consumer<Collection<InstanceTraffic>> reader) {
-    reader.accept(instances.values());
+  /** Passes the instances and the clients' results to a reader, while no sample changes them. */
+  synchronized void inspect(BiConsumer<Collection<InstanceTraffic>, RequestHistory> reader) {
+    reader.accept(instances.values(), clients.history);
   }
 
   /** Returns whether the service has had requests in the last minutes. */

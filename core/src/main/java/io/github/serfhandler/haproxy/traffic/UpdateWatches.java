@@ -92,7 +92,7 @@ public final class UpdateWatches {
     List<String> idle = new ArrayList<>();
     for (ServiceTraffic service : services) {
       service.inspect(
-          instances -> {
+          (instances, clients) -> {
             if (isOfProduct(service, query)
                 || instances.stream().anyMatch(one -> watch.nodes.containsKey(one.alias()))) {
               Baseline baseline =
@@ -139,7 +139,7 @@ public final class UpdateWatches {
     List<List<String>> byService = new ArrayList<>();
     for (ServiceTraffic service : services) {
       service.inspect(
-          instances ->
+          (instances, clients) ->
               byService.add(
                   isOfProduct(service, query) ? 0 : byService.size(), busyNodes(instances, now)));
     }

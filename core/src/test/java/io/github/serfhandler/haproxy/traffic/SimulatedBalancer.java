@@ -355,7 +355,7 @@ public final class SimulatedBalancer {
       samples.replaceAll((instance, one) -> new Sample(RequestCounts.NONE, one.open(), one.open()));
     }
     if (isSampled && (turn > 0 || !isPoisson)) { // A backend that was never used is not sampled.
-      traffic.record(samples, isEjecting, now).forEach(one -> suspects.add(one.node()));
+      traffic.record(samples, 0, isEjecting, now).forEach(one -> suspects.add(one.node()));
       onStep.accept(traffic, List.copyOf(samples.keySet()));
     }
   }
@@ -387,7 +387,9 @@ public final class SimulatedBalancer {
     int timeouts = expire(server.hanging, now);
     failed += bad + timeouts;
     return new Sample(
-        new RequestCounts(ended - bad, bad + timeouts, 0, 0, rejected, 0), requests, server.open());
+        new RequestCounts(ended - bad, bad + timeouts, 0, 0, rejected, 0, 0),
+        requests,
+        server.open());
   }
 
   /** Returns how many ordinary requests end, given their mean duration in sample intervals. */
