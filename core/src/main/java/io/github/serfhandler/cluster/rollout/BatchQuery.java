@@ -39,6 +39,8 @@ import java.util.Optional;
  * @param nodes the number of participating nodes; 0 if unknown
  * @param stoppedServices the services, as {@code PRODUCT/SERVICE}, that the version is meant to
  *     stop or reduce, so that nodes do not wait for them; the field {@code o}
+ * @param isCauseUnclear whether failing checks may have another cause than the version; the field
+ *     {@code u}
  */
 public record BatchQuery(
     Key key,
@@ -51,7 +53,8 @@ public record BatchQuery(
     Duration timeout,
     long updatedNodes,
     long nodes,
-    List<String> stoppedServices) {
+    List<String> stoppedServices,
+    boolean isCauseUnclear) {
   /** The name of the query in Serf. */
   public static final String NAME = ConfigEvent.BATCH.wireName();
 
@@ -96,7 +99,8 @@ public record BatchQuery(
         timeout,
         updatedNodes,
         nodes,
-        List.of());
+        List.of(),
+        false);
   }
 
   /** Returns the progress of the rolling update. */
@@ -120,18 +124,7 @@ public record BatchQuery(
 
   /** Returns a copy with the content that the node has fetched. */
   BatchQuery withContent(JsonObject fetched) {
-    return new BatchQuery(
-        key,
-        version,
-        Optional.of(fetched),
-        window,
-        batch,
-        from,
-        publisher,
-        timeout,
-        updatedNodes,
-        nodes,
-        stoppedServices);
+    return about(key, version, Optional.of(fetched));
   }
 
   /**
@@ -146,14 +139,16 @@ public record BatchQuery(
     }
     return content.isEmpty()
         ? List.of()
-        : ChangeSet.ofMultiKey(update()).updates().stream().map(this::about).toList();
+        : ChangeSet.ofMultiKey(update()).updates().stream()
+            .map(part -> about(part.key(), part.version(), part.content()))
+            .toList();
   }
 
-  private BatchQuery about(Update part) {
+  private BatchQuery about(Key key, Version version, Optional<JsonObject> content) {
     return new BatchQuery(
-        part.key(),
-        part.version(),
-        part.content(),
+        key,
+        version,
+        content,
         window,
         batch,
         from,
@@ -161,7 +156,8 @@ public record BatchQuery(
         timeout,
         updatedNodes,
         nodes,
-        stoppedServices);
+        stoppedServices,
+        isCauseUnclear);
   }
 
   /** Returns the version as an update. The content must be present. */
@@ -204,6 +200,9 @@ public record BatchQuery(
         .put("m", nodes);
     if (!stoppedServices.isEmpty()) {
       message.put("o", JsonArray.ofTexts(stoppedServices));
+    }
+    if (isCauseUnclear) {
+      message.put("u", true);
     }
     signature.ifPresent(text -> message.put("s", text));
     return note.addTo(message).build().compact().getBytes(StandardCharsets.UTF_8);
@@ -250,7 +249,8 @@ public record BatchQuery(
               message.member("o").stream()
                   .flatMap(all -> all.asArray().elements().stream())
                   .map(JsonValue::asText)
-                  .toList());
+                  .toList(),
+              message.member("u").isPresent());
       if (version.deleted() && query.window().stages()) {
         throw new RejectedException("invalid rolling update message: field c is missing");
       }

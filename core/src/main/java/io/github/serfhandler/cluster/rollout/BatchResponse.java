@@ -26,7 +26,7 @@ import java.util.Optional;
  * @param batch the batch in which the node staged the version; 0 if it has not staged it, or only
  *     for some keys of a change set
  * @param seconds how long the node has been healthy with the staged version or, after a rollback,
- *     with the old version; -1 if it is not healthy yet
+ *     with the old version; -1 if it is not healthy yet, or {@link #RELAPSED}
  * @param reason what is unhealthy (even if it was unhealthy before), why the node rejected or
  *     rolled back the version, or, if the node is ready, which service is drained; may be empty
  * @param isFaulty whether this content has previously failed on the node or was rolled back
@@ -93,6 +93,9 @@ public record BatchResponse(
           State.BUSY,
           State.OTHER,
           State.REJECTED);
+
+  /** The value of {@code seconds} while a check fails that had passed with the staged version. */
+  static final long RELAPSED = -2;
 
   private static final int MIN_REASON = 20;
   private static final int MAX_REASON = 300;

@@ -78,6 +78,9 @@ final class LoadBalancers {
     /** Since when all nodes have been healthy; the time of the last round until then. */
     long healthyAt;
 
+    /** The alias of the node that has rolled back for comparison; empty if there is none. */
+    String control = "";
+
     Batch(int number, List<String> nodes, long stagedAt) {
       this.number = number;
       this.nodes = nodes;
@@ -227,7 +230,8 @@ final class LoadBalancers {
         batch.times(phase, host.nanoTime()),
         offset,
         nodes,
-        accepted);
+        accepted,
+        batch.control);
   }
 
   private void ask(TrafficQuery query, BiConsumer<String, TrafficReport> receiver) {

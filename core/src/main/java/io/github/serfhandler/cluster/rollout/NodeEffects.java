@@ -117,10 +117,11 @@ public final class NodeEffects {
    *     if all is healthy. With {@link Effects#WORK}, it describes what was already unhealthy
    *     before the change
    * @param service the missing or unhealthy service; empty if the reason is not about a service
+   * @param graceNanos see {@link HealthGate.Result}
    */
-  record Observation(Effects effects, String reason, String service) {
+  record Observation(Effects effects, String reason, String service, long graceNanos) {
     Observation(Effects effects, String reason) {
-      this(effects, reason, "");
+      this(effects, reason, "", 0);
     }
   }
 
@@ -134,6 +135,7 @@ public final class NodeEffects {
     private final HealthGate gate;
     private boolean isDone;
     private boolean isUsed;
+    private boolean wasRead;
 
     private Change(String key, Baseline baseline, HealthGate gate) {
       this.key = key;
@@ -200,8 +202,10 @@ public final class NodeEffects {
      *
      * @param pendingWork the {@link #pendingWork} of any key that changes together with this one,
      *     including this key
+     * @param isRead whether a handler or a client of the HTTP API reads the key
      */
-    Observation observe(Optional<String> pendingWork) {
+    Observation observe(Optional<String> pendingWork, boolean isRead) {
+      wasRead |= isRead;
       Progress progress = files.progress(key);
       if (progress.hasFailed() && !baseline.broken().contains(progress.reason())) {
         return new Observation(Effects.FAILED, progress.reason() + brokenSince());
@@ -214,13 +218,16 @@ public final class NodeEffects {
         isDone = true;
         gate.begin();
       }
-      HealthGate.Result result = gate.result();
+      HealthGate.Result result = gate.result(isUsed || wasRead);
       if (result.reason().isEmpty()) {
         return new Observation(
             Effects.WORK, unverifiableService(name -> !baseline.instances().containsKey(name)));
       }
       return new Observation(
-          result.isFailure() ? Effects.FAILED : Effects.PENDING, result.reason(), result.service());
+          result.isFailure() ? Effects.FAILED : Effects.PENDING,
+          result.reason(),
+          result.service(),
+          result.graceNanos());
     }
   }
 }

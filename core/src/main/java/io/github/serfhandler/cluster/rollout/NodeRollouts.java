@@ -440,6 +440,12 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     return joined;
   }
 
+  @GuardedBy("this")
+  private boolean isDelivered(Key key) {
+    StagedVersion staged = rollout(key).participant.stagedVersion();
+    return staged != null && replica.store().readers().wasDelivered(key, staged.version());
+  }
+
   private boolean canVerify(Key key) {
     return effects.canVerify(key, replica.store().readers().isWatched(key));
   }
@@ -507,8 +513,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       known.accept(query.progress(), nanoTime.getAsLong());
     }
     if (answer != null && answer.state() == State.LENT && known.change != null) {
-      boolean isDelivered = replica.store().readers().wasDelivered(query.key(), query.version());
-      return answer.with(known.change.evidence(isDelivered));
+      return answer.with(known.change.evidence(isDelivered(query.key())));
     }
     return answer == null ? null : answer.withDrained(effects.drained());
   }
@@ -624,6 +629,8 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     try {
       replica.stage(query.update(), known.participant.next(query).after(change.baseline()));
       known.change = change;
+      known.end = ""; // The rollback was only an experiment.
+
       known.participant.onStaged(query, together.size() > 1, nanoTime.getAsLong());
       log.log(
           Level.INFO,
@@ -772,7 +779,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       String product = entry.getKey().product();
       NodeEffects.Change change = entry.getValue().change;
       if (change != null && !rolledBack.contains(product)) {
-        Observation seen = change.observe(Optional.ofNullable(pendingWork.get(product)));
+        Observation seen =
+            change.observe(
+                Optional.ofNullable(pendingWork.get(product)), isDelivered(entry.getKey()));
         if (react(entry.getKey(), entry.getValue(), change, seen) == Action.ROLL_BACK) {
           rolledBack.add(product);
         }
@@ -784,7 +793,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private Action react(Key key, KeyRollout known, NodeEffects.Change change, Observation seen)
       throws InterruptedException {
     long now = nanoTime.getAsLong();
-    if (known.participant.observe(seen.effects(), seen.reason(), now) == Action.ROLL_BACK) {
+    if (known.participant.observe(seen, now) == Action.ROLL_BACK) {
       rollBackTogether(key, seen.reason(), seen.service());
       return Action.ROLL_BACK;
     } else if (known.participant.due(now) == Action.ROLL_BACK) {

@@ -6,6 +6,7 @@ import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.config.Key;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,6 +34,9 @@ final class Peers {
     boolean isAlive;
     List<String> services = List.of();
     List<String> down = List.of();
+
+    /** The services that the node has had in rotation at any time during the update. */
+    final Set<String> served = new TreeSet<>();
 
     /** Whether the node has never responded. */
     boolean isNew = true;
@@ -73,7 +78,25 @@ final class Peers {
     }
 
     boolean isFetching() {
-      return answer != null && answer.state() == State.FETCHING;
+      return isIn(State.FETCHING);
+    }
+
+    boolean isIn(State state) {
+      return answer != null && answer.state() == state;
+    }
+
+    boolean isHealthyFor(long seconds) {
+      return answer != null && answer.isHealthyFor(seconds);
+    }
+
+    /** Returns whether the node was offered the version, and was unhealthy in its last response. */
+    boolean isBroken() {
+      return isOffered && answer != null && !isHealthyFor(0);
+    }
+
+    /** Returns whether the node has rolled back but is not healthy yet. */
+    boolean isRollingBack() {
+      return isIn(State.RETURNED) && !isHealthyFor(0);
     }
 
     NodePosition nodePosition() {
@@ -107,6 +130,7 @@ final class Peers {
       peer.isAlive = member.isAlive();
       if (member.isAlive()) {
         peer.services = member.services();
+        peer.served.addAll(member.services());
         peer.down = member.down();
       } else {
         List<String> last = join(peer.services, peer.down); // A failed node may have lost its tags.
@@ -120,6 +144,33 @@ final class Peers {
 
   private static List<String> join(List<String> some, List<String> others) {
     return Stream.concat(some.stream(), others.stream()).toList();
+  }
+
+  boolean hasLeft(Peer peer) {
+    return !peer.equals(all.get(peer.name));
+  }
+
+  /**
+   * Returns whether the version may have made a node leave, and must not reach further ones. That
+   * applies if the node had not passed the gate and its service has no instance to spare, or if
+   * half of the instances that were updated first have left, and at least two. A scale-in, in
+   * contrast, does not follow the update order.
+   *
+   * @param updated the nodes that have staged the version, in that order
+   */
+  boolean isLossTooLarge(Peer gone, boolean hadPassed, Collection<Peer> updated) {
+    int count = 0;
+    int lost = 0;
+    for (Peer peer : updated) {
+      if (peer.served.equals(gone.served) || !Collections.disjoint(peer.served, gone.served)) {
+        count++;
+        lost += hasLeft(peer) ? 1 : 0;
+        if (lost > 1 && 2 * lost >= count) {
+          return true;
+        }
+      }
+    }
+    return !hadPassed && gone.served.stream().anyMatch(service -> serving(service).size() < 2);
   }
 
   /** Returns all nodes, sorted by name. */
@@ -144,6 +195,13 @@ final class Peers {
   List<Peer> silent(int most) {
     return all.values().stream()
         .filter(peer -> peer.isSilent() && peer.unansweredQueries < most)
+        .toList();
+  }
+
+  /** Returns the live nodes that have had a service in rotation. */
+  List<Peer> serving(String service) {
+    return all.values().stream()
+        .filter(peer -> peer.isAlive && peer.served.contains(service))
         .toList();
   }
 

@@ -19,9 +19,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -34,9 +36,9 @@ import java.util.stream.Stream;
  * after its start passes after those 20 s, and one that stays slow is rolled back after two
  * minutes.
  *
- * <p>Errors at all instances of a service, whether updated or not, are blamed on the update only if
- * it has reached another service of the product that has no such errors, and on which the first may
- * depend. Otherwise they are a shared outage.
+ * <p>Only a comparison with other instances can blame the version. Any other regression is
+ * inconclusive: it delays the batch likewise, and starts an {@link Experiment} unless instances
+ * without the version suffer alike.
  */
 final class RequestGate {
   /** How long an ejected or silent instance may take to serve requests. */
@@ -44,9 +46,6 @@ final class RequestGate {
 
   /** How long errors must last if only the sum of several load balancers shows them. */
   private static final long BURST_NANOS = Duration.ofSeconds(10).toNanos();
-
-  /** In a shared outage, the error rates of services differ by at most this factor. */
-  private static final int OUTAGE_FACTOR = 4;
 
   /** The requests after the warm-up that outweigh errors during the warm-up. */
   private static final int MIN_REQUESTS = 3;
@@ -62,12 +61,6 @@ final class RequestGate {
   private final Map<String, Long> healthyAt = new HashMap<>();
   private final Map<Integer, FailureRate> seen = new HashMap<>();
   private final Map<Integer, List<String>> idle = new HashMap<>();
-
-  /** The services of the product that have an updated instance. */
-  private final Set<String> updatedServices = new HashSet<>();
-
-  /** For each service in a shared outage, the services that were updated when it began. */
-  private final Map<String, Set<String>> outages = new HashMap<>();
 
   /** The summed requests of each suspicious service up to the end of a possible burst of errors. */
   private final Map<String, FailureRate> bursts = new HashMap<>();
@@ -92,7 +85,7 @@ final class RequestGate {
 
   /** Records since when a node has been healthy with the version. */
   void answered(String node, BatchResponse response, long now) {
-    if (response.state() == BatchResponse.State.LENT && response.isHealthyFor(0)) {
+    if (response.state() != BatchResponse.State.READY && response.isHealthyFor(0)) {
       healthyAt.put(node, now - TimeUnit.SECONDS.toNanos(response.seconds()));
     } else {
       healthyAt.remove(node);
@@ -136,16 +129,14 @@ final class RequestGate {
       balancers.add(batch);
       doubts.clear();
     }
-    rollout
-        .services(nodes)
-        .filter(name -> name.startsWith(update.key().product() + "/"))
-        .forEach(updatedServices::add);
+    Optional<String> control =
+        Optional.ofNullable(rollout.experiment().control()).map(peer -> peer.name);
+    batch.control = control.map(TrafficQuery::alias).orElse("");
     batch.healthyAt =
         now
-            + nodes.stream()
+            + Stream.concat(nodes.stream(), control.stream())
                 .mapToLong(node -> healthyAt.getOrDefault(node, now) - now)
-                .max()
-                .orElse(0);
+                .reduce(batch.stagedAt - now, Math::max);
     balancers.poll(update, RequestQuery.Phase.CURRENT);
     lastDoubts = doubts;
     doubts = new HashMap<>();
@@ -181,7 +172,6 @@ final class RequestGate {
                       .services()
                       .forEach(one -> sums.merge(one.service(), one, RequestReport::plus)));
       findIdle();
-      findOutages();
       reports.forEach(
           (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
       sums.values().forEach(this::judgeSum);
@@ -222,29 +212,6 @@ final class RequestGate {
       }
     }
 
-    private void findOutages() {
-      Map<String, Double> rises = new HashMap<>();
-      regressions()
-          .filter(Regression::isServiceWide)
-          .forEach(
-              one -> rises.merge(one.service(), one.own().share() - one.past().share(), Math::max));
-      if (isWarm()) {
-        rises
-            .keySet()
-            .forEach(service -> outages.putIfAbsent(service, Set.copyOf(updatedServices)));
-        outages
-            .entrySet()
-            .removeIf(
-                outage -> {
-                  Double rise = rises.get(outage.getKey());
-                  return rise == null
-                      || outage.getValue().isEmpty()
-                      || outage.getValue().stream()
-                          .anyMatch(other -> OUTAGE_FACTOR * rises.getOrDefault(other, 0.0) < rise);
-                });
-      }
-    }
-
     private Stream<Regression> regressions() {
       return reports.values().stream().flatMap(report -> report.regressions().stream());
     }
@@ -254,23 +221,37 @@ final class RequestGate {
     }
 
     private void judgeRegression(String balancer, Regression one) {
-      String service = one.service();
-      if (one.isServiceWide() && outages.containsKey(service)) {
-        if (one.evidence() >= Effect.CERTAIN) {
-          unverified.add(
-              "requests to %s were not verified, because errors rose at all instances alike, as in the outage of a dependency"
-                  .formatted(service));
-        }
-        return;
-      }
       // The more load balancers there are, the more often one of them sees a rise by chance.
       double evidence = one.evidence() - Math.log(reports.size());
-      if (one.isCertain()
-          || (evidence >= Effect.WEAK
-              && hasExpired(service, one.effect(), options.timeout().toNanos())
-              && evidence >= Effect.STRONG)) {
-        fail(one.node(), List.of(balancer), one.describe(), service, one.effect());
+      boolean isLate =
+          evidence >= Effect.WEAK
+              && hasExpired(one.service(), one.effect(), options.timeout().toNanos());
+      if (one.isCertain() || (isLate && evidence >= Effect.STRONG)) {
+        decide(one, List.of(balancer), isLate);
       }
+    }
+
+    private void decide(Regression one, List<String> observers, boolean isLate) {
+      String symptom = describe(observers, one.describe(), one.service(), one.effect());
+      if (one.isCompared()) {
+        rollout.failOn(node(one.node()), symptom);
+      } else if (isLate) {
+        rollout.failInconclusive(symptom);
+      } else if (one.isServiceWide() && rollout.experiment().isShared(affected())) {
+        waits.add(
+            0,
+            "inconclusive, because requests to %s also fail without the new version; waiting for them to recover"
+                .formatted(one.service()));
+      } else {
+        rollout.experiment().investigate(rollout, node(one.node()), symptom, now);
+      }
+    }
+
+    private Set<String> affected() {
+      return regressions()
+          .filter(Regression::isServiceWide)
+          .map(Regression::service)
+          .collect(Collectors.toSet());
     }
 
     private void judgeSum(RequestReport sum) {
@@ -293,12 +274,8 @@ final class RequestGate {
           (state != State.NORMAL || failedInWarmUp)
               && hasExpired(service, Effect.ERRORS, MAX_TRIAL_NANOS);
       if (state == State.OUTLIER || (state == State.SUSPECT && isOverdue)) {
-        fail(
-            sum.worst().node(),
-            observers,
-            "%s to %s fail since the update".formatted(sum.worst().rate(), service),
-            service,
-            Effect.ERRORS);
+        String seen = "%s to %s fail since the update".formatted(sum.worst().rate(), service);
+        rollout.failOn(node(sum.worst().node()), describe(observers, seen, service, Effect.ERRORS));
       }
       judgeRise(sum, observers);
     }
@@ -334,12 +311,18 @@ final class RequestGate {
       FailureRate since = sum.warm().minus(burst);
       if (Effect.ERRORS.evidence(since, past, sum.others())
           >= (isLate ? Effect.STRONG : Effect.CERTAIN)) {
-        fail(
-            sum.worst().node(),
+        decide(
+            new Regression(
+                service,
+                sum.worst().node(),
+                Effect.ERRORS,
+                /* isCertain= */ true,
+                since,
+                past,
+                sum.others(),
+                /* isCompared= */ !sum.others().isEmpty()),
             observers,
-            Effect.ERRORS.describe(service, since, past, sum.others()),
-            service,
-            Effect.ERRORS);
+            isLate);
       }
     }
 
@@ -355,15 +338,16 @@ final class RequestGate {
       String symptom =
           switch (effect) {
             case ERRORS -> "fail";
-            case CLIENT_ERRORS -> "get a 4xx status";
+            case REDIRECTS, CLIENT_ERRORS -> "get a " + effect.word() + " status";
             case SLOW -> "wait longer than before";
           };
       String doubt = "HAProxy saw requests to %s %s".formatted(service, symptom);
-      boolean hasExpired = age(service, effect) >= limit;
       // Doubts that come and go must not delay the batch for ever.
-      if (hasExpired
-          || now - batch.healthyAt - options.soak().toNanos()
-              > 3 * Math.max(limit, options.timeout().toNanos())) {
+      boolean hasExpired =
+          age(service, effect) >= limit
+              || now - batch.healthyAt - options.soak().toNanos()
+                  > 3 * Math.max(limit, options.timeout().toNanos());
+      if (hasExpired) {
         unverified.add(doubt + ", but too few for a verdict");
       } else {
         waits.add(doubt + ", and needs more requests to decide");
@@ -371,14 +355,21 @@ final class RequestGate {
       return hasExpired;
     }
 
-    private void fail(
-        String alias, List<String> observers, String observation, String service, Effect effect) {
+    /** Returns the node of a report, or else the one that was updated last and has a service. */
+    private String node(String alias) {
+      List<String> staged = rollout.stagedNodes();
       String node = balancers.name(alias);
-      rollout.failOn(
-          rollout.stagedNodes().contains(node) ? node : batch.nodes.get(0),
-          "HAProxy on %s saw %s%s"
-              .formatted(
-                  Names.of(observers), observation, AcceptedEffects.advice(service, effect)));
+      return staged.contains(node)
+          ? node
+          : Stream.concat(staged.stream(), batch.nodes.stream())
+              .filter(one -> rollout.services(List.of(one)).findAny().isPresent())
+              .reduce(batch.nodes.get(0), (earlier, later) -> later);
+    }
+
+    private static String describe(
+        List<String> observers, String seen, String service, Effect effect) {
+      return "HAProxy on %s saw %s%s"
+          .formatted(Names.of(observers), seen, AcceptedEffects.advice(service, effect));
     }
   }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,10 +29,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The next batch starts only when every node with the staged version is alive and has been
  * healthy for the soak time, and no gate {@linkplain #hold holds} it. If a node rejects the
- * version, rolls it back or does not respond in time, all nodes roll back, last batch first. The
- * rollback is also gated: the next batch starts when all other nodes are healthy or known to be
- * broken. The last instance of a service in rotation is not restarted while others are drained; see
- * {@link Peers#obstacle}.
+ * version, rolls it back or does not respond in time, all nodes {@linkplain Rollback roll back}.
+ * The last instance of a service in rotation is not restarted while others are drained; see {@link
+ * Peers#obstacle}.
  *
  * <p>No state needs to be persisted. If the coordinator stops midway, the nodes roll back by
  * themselves (see {@link RolloutParticipant}), and a new coordinator resumes where this one
@@ -113,8 +113,12 @@ public final class Rollout {
      * out.
      */
     BUSY,
-    /** Some nodes are missing or do not accept the version. */
+    /** Some nodes or instances are missing, which says nothing about the version. */
     NOT_NOW,
+    /** A node does not accept the version, or has rolled it back without blaming one value. */
+    REJECTED,
+    /** A service became worse, but nothing shows that the version was the cause. */
+    INCONCLUSIVE,
     /** The version failed on a node or was rolled back manually. */
     FAILED
   }
@@ -133,8 +137,14 @@ public final class Rollout {
    * The next action for the caller. Immutable.
    *
    * @param expected the nodes that must respond; a status request may omit all other nodes
+   * @param isDirected whether the query must reach no other nodes
    */
-  public record Step(Kind kind, Window window, int batch, Set<String> expected) {
+  public record Step(
+      Kind kind, Window window, int batch, Set<String> expected, boolean isDirected) {
+    Step(Kind kind, Window window, int batch, Set<String> expected) {
+      this(kind, window, batch, expected, false);
+    }
+
     private static Step of(Kind kind) {
       return new Step(kind, Window.STATUS_REQUEST, 0, Set.of());
     }
@@ -180,6 +190,8 @@ public final class Rollout {
   private final long soakSeconds;
   private final long timeoutNanos;
   private final Peers peers;
+  private final Rollback rollback;
+  private final Experiment experiment;
   private final List<Batch> batches = new ArrayList<>();
 
   private Phase phase = Phase.ASKING;
@@ -209,11 +221,10 @@ public final class Rollout {
   /** The first failure; null while the version may still be published. */
   private @Nullable Failure failure;
 
-  /** The nodes that have reported being healthy with the old version again. */
-  private final List<String> returned = new ArrayList<>();
-
-  /** The nodes that the rollback has stopped waiting for. */
-  private final List<Peer> abandoned = new ArrayList<>();
+  /**
+   * The nodes that have been offered the version, in that order, including those that have left.
+   */
+  private final Set<Peer> updated = new LinkedHashSet<>();
 
   private int takeovers;
 
@@ -240,6 +251,8 @@ public final class Rollout {
     this.key = key;
     this.purpose = purpose;
     this.peers = new Peers(key);
+    this.rollback = new Rollback(peers);
+    this.experiment = new Experiment(peers, timeout);
     this.soakSeconds = soak.toSeconds();
     this.timeoutNanos = timeout.toNanos();
   }
@@ -274,7 +287,18 @@ public final class Rollout {
 
   /** Updates the list of the product's members, including failed ones. */
   public void members(Collection<Member> members, long now) {
+    List<Peer> staged = peers.all().stream().filter(peer -> peer.isOffered).toList();
+    updated.addAll(staged);
     peers.update(members, now);
+    for (Peer peer : staged) {
+      if (phase == Phase.STAGING
+          && peers.hasLeft(peer)
+          && peers.isLossTooLarge(peer, hasSoaked(peer), updated)) {
+        failOn(
+            peer.name,
+            "the node left the cluster after the change, and no further instance is put at risk");
+      }
+    }
     current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
   }
 
@@ -301,9 +325,9 @@ public final class Rollout {
     }
     peer.isOffered |=
         answer.state() == State.LENT
-            || (isRollback() && (answer.state() == State.BUSY || isRollingBack(answer)));
+            || (isRollback() && (answer.state() == State.BUSY || peer.isRollingBack()));
     batch = peer.isOffered ? Math.max(batch, answer.batch()) : batch;
-    if (phase == Phase.STAGING) {
+    if (phase == Phase.STAGING && !experiment.explains(peer, answer)) {
       switch (answer.state()) {
         case BUSY ->
             end(FailureKind.BUSY, "another publisher has taken over or aborted the rolling update");
@@ -316,9 +340,11 @@ public final class Rollout {
           fail(FailureKind.BUSY, answer.reason());
         }
         case RETURNED -> {
-          FailureKind how = answer.isFaulty() ? FailureKind.FAILED : FailureKind.NOT_NOW;
+          FailureKind how = answer.isFaulty() ? FailureKind.FAILED : FailureKind.REJECTED;
           if (answer.reason().isEmpty()) {
             end(how, "another publisher has aborted the rolling update");
+          } else if (!answer.isFaulty() && experiment.isCauseUnclear()) {
+            failInconclusive("on %s, %s".formatted(node, answer.reasonText()));
           } else {
             failed(
                 how,
@@ -364,6 +390,17 @@ public final class Rollout {
         reason,
         "the update failed on %s: %s".formatted(node, reason),
         /* isFromNode= */ false);
+  }
+
+  /** Fails the rolling update because of a symptom whose cause remains unknown. */
+  void failInconclusive(String symptom) {
+    fail(
+        FailureKind.INCONCLUSIVE,
+        "the result is inconclusive, and the cause may lie elsewhere: " + symptom);
+  }
+
+  Experiment experiment() {
+    return experiment;
   }
 
   private boolean isFaulty(BatchResponse answer) {
@@ -434,16 +471,12 @@ public final class Rollout {
 
   /** Returns the nodes that have rolled back and are healthy with the old version. */
   public List<String> returned() {
-    return Collections.unmodifiableList(returned);
+    return Collections.unmodifiableList(rollback.returned);
   }
 
   /** Returns the nodes that have not reported being healthy with the old version in time. */
   public List<String> unrecovered() {
-    return abandoned.stream()
-        .filter(peer -> !isBack(peer.answer))
-        .map(peer -> peer.name)
-        .distinct()
-        .toList();
+    return rollback.unrecovered();
   }
 
   /** Returns whether a rollback has completed for a version that some nodes may have staged. */
@@ -506,7 +539,9 @@ public final class Rollout {
     String stage =
         "batch %d of %d staged on %s".formatted(batch, Math.max(batch, planned), Names.of(nodes));
     String detail =
-        fetching()
+        experiment
+            .describe()
+            .or(this::fetching)
             .or(
                 () ->
                     peers.all().stream()
@@ -650,6 +685,10 @@ public final class Rollout {
       checkObstacle(now);
     }
     if (phase == Phase.STAGING) {
+      Peer control = experiment.control();
+      if (control != null && control.isIn(State.LENT) && !wasStatusRequest) {
+        return rollBackAlone(control);
+      }
       boolean hasSoaked = hasSoaked(now);
       List<Peer> open = hasSoaked ? peers.silent(QUERY_ATTEMPTS) : unheard();
       wasStatusRequest = !wasStatusRequest && !open.isEmpty();
@@ -675,12 +714,24 @@ public final class Rollout {
     }
     if (phase == Phase.FAILED) {
       phase = Phase.RETURNING;
-      window = Window.TAKEOVER; // No further node stages the version.
       current = List.of();
-      startedAt = now;
+      rollback.startedAt = now;
+      // If this message is lost, the node rolls back with its batch.
+      Peer worst = failedBatch().map(failed -> peers.get(failed.node())).orElse(null);
+      if (worst != null
+          && harmsClients()
+          && worst.isIn(State.LENT)
+          && stagedNodes().size() > 1
+          && peers.all().stream().noneMatch(Peer::isBroken)) {
+        worst.answer = Objects.requireNonNull(worst.answer).pending("");
+        return rollBackAlone(worst);
+      }
     }
     if (phase == Phase.RETURNING) {
-      List<Peer> others = rollBack(now);
+      List<Peer> others = rollback.advance(isLate(rollback.startedAt, now), harmsClients(), now);
+      phase = rollback.isComplete ? Phase.RETURNED : phase;
+      window = rollback.window;
+      current = List.copyOf(rollback.current);
       wasStatusRequest = !wasStatusRequest && !others.isEmpty();
       if (wasStatusRequest) {
         return question(others);
@@ -689,6 +740,17 @@ public final class Rollout {
     return phase == Phase.ENDED || phase == Phase.RETURNED
         ? Step.of(Kind.END)
         : new Step(Kind.ASK, window, batch, Set.copyOf(current()));
+  }
+
+  private boolean harmsClients() {
+    return failedBatch().filter(failed -> !failed.isFromNode()).isPresent();
+  }
+
+  private Step rollBackAlone(Peer peer) {
+    wasStatusRequest = true; // The next query must reach all nodes again.
+    String before = peers.before(peer.nodePosition());
+    return new Step(
+        Kind.ASK, new Window(before, peer.position, before), batch, Set.of(peer.name), true);
   }
 
   private boolean isUnused(Peer peer) {
@@ -821,8 +883,13 @@ public final class Rollout {
           end = FailureKind.BUSY;
           reason = answer.reason();
         }
-        case REJECTED -> reason = rejection(peer.name, answer);
-        case FETCHING -> reason = describeFetching(peer.name, answer);
+        case REJECTED, FETCHING -> {
+          end = end == FailureKind.BUSY ? end : FailureKind.REJECTED;
+          reason =
+              peer.isFetching()
+                  ? describeFetching(peer.name, answer)
+                  : rejection(peer.name, answer);
+        }
         default -> {}
       }
     }
@@ -847,18 +914,16 @@ public final class Rollout {
       blockedSince = now;
     } else if (now - blockedSince > timeoutNanos) {
       // An unhealthy node of the batch reaches its own timeout now, and knows the cause.
-      if (isLate(blockedSince, now) || current().stream().noneMatch(this::isBroken)) {
+      if (isLate(blockedSince, now) || current.stream().noneMatch(Peer::isBroken)) {
         fail(FailureKind.NOT_NOW, obstacle.get());
       }
     }
   }
 
   private boolean hasSoaked(Peer peer) {
-    BatchResponse answer = peer.answer;
-    return peer.isAlive
-        && answer != null
-        && answer.state() == State.LENT
-        && answer.isHealthyFor(soakSeconds);
+    return peer.equals(experiment.control())
+        ? experiment.isControlSettled()
+        : peer.isAlive && peer.isIn(State.LENT) && peer.isHealthyFor(soakSeconds);
   }
 
   /**
@@ -899,12 +964,19 @@ public final class Rollout {
 
   /** Starts the next batch; returns false if all nodes have the version. */
   private boolean next(long now) {
+    Peer control = experiment.control();
+    current = current.stream().filter(peer -> !peer.equals(control)).toList();
     if (!current.isEmpty()) {
       batches.add(new Batch(batch, current(), now - startedAt, doubt()));
       current = List.of();
     }
     soakedAt = null;
     List<NodePosition> chosen = peers.choose();
+    if (control != null) {
+      chosen = List.of(control.nodePosition());
+      planned++;
+    }
+    experiment.nextBatch(now);
     if (chosen.isEmpty()) {
       return false;
     }
@@ -931,95 +1003,5 @@ public final class Rollout {
 
   private static String later(String position, @Nullable String other) {
     return other == null || position.compareTo(other) > 0 ? position : other;
-  }
-
-  /**
-   * Advances the rollback, in reverse update order. As during the update, a batch waits until all
-   * other nodes are healthy or known to be broken.
-   *
-   * @return the other nodes that are not healthy yet
-   */
-  private List<Peer> rollBack(long now) {
-    boolean isLate = isLate(startedAt, now);
-    for (Peer peer : current) {
-      if (peer.isOffered) {
-        BatchResponse answer = peer.heardAt > startedAt ? peer.answer : null;
-        peer.isOffered = !isBack(answer);
-        if (!peer.isOffered && answer != null && answer.state() == State.RETURNED) {
-          returned.add(peer.name);
-        } else if (peer.isOffered && peer.isAlive && !isLate) {
-          return List.of();
-        }
-      }
-    }
-    current.forEach(this::giveUp);
-    List<NodePosition> stagedNodes = new ArrayList<>(peers.positions(peer -> peer.isOffered));
-    boolean hasBegun = !window.equals(Window.TAKEOVER);
-    if (hasBegun || !stagedNodes.isEmpty()) { // Silent nodes may have staged the version too.
-      peers.silentPositions().stream()
-          .filter(node -> node.position().compareTo(window.after()) <= 0)
-          .forEach(stagedNodes::add);
-    }
-    if (stagedNodes.isEmpty()) {
-      phase = Phase.RETURNED;
-      return List.of();
-    }
-    stagedNodes.sort(Peers.ORDER.reversed());
-    // Nodes on which the version is unhealthy roll back together, since that removes no capacity.
-    List<NodePosition> broken =
-        stagedNodes.stream().takeWhile(node -> isBroken(node.node())).toList();
-    List<NodePosition> chosen =
-        broken.isEmpty()
-            ? peers
-                .allInUse()
-                .first(stagedNodes.stream().map(NodePosition::inUse).toList(), stagedNodes.size())
-            : broken;
-    Set<String> next = chosen.stream().map(NodePosition::node).collect(Collectors.toSet());
-    List<Peer> others =
-        peers.all().stream()
-            .filter(peer -> peer.isAlive && isBroken(peer.name) && !next.contains(peer.name))
-            .toList();
-    boolean isLast =
-        peers.positions(peer -> next.contains(peer.name)).stream()
-            .anyMatch(peers.planner()::isLastInRotation);
-    if (!isLate && (isLast || !others.isEmpty())) {
-      return others;
-    }
-    // These nodes are broken, so stop waiting for them.
-    others.forEach(this::giveUp);
-    String keep =
-        stagedNodes.size() == chosen.size()
-            ? Window.FIRST
-            : stagedNodes.get(chosen.size()).position();
-    window = new Window(keep, chosen.get(0).position(), keep);
-    current = peers.at(chosen);
-    startedAt = now;
-    return List.of();
-  }
-
-  private void giveUp(Peer peer) {
-    if (peer.isOffered) {
-      abandoned.add(peer);
-    }
-    peer.isOffered = false;
-  }
-
-  /** Returns whether a node that was offered the version was unhealthy in its last response. */
-  private boolean isBroken(String node) {
-    Peer peer = peers.get(node);
-    return peer != null && peer.isOffered && peer.answer != null && !peer.answer.isHealthyFor(0);
-  }
-
-  /** Returns whether a node has rolled back but is not healthy yet. */
-  private static boolean isRollingBack(BatchResponse answer) {
-    return answer.state() == State.RETURNED && !answer.isHealthyFor(0);
-  }
-
-  /** Returns whether a node is healthy with the old version, or never staged the new one. */
-  private static boolean isBack(@Nullable BatchResponse answer) {
-    return answer != null
-        && answer.state() != State.LENT
-        && answer.state() != State.BUSY
-        && !isRollingBack(answer);
   }
 }

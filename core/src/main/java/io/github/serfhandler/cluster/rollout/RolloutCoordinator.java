@@ -459,10 +459,12 @@ public final class RolloutCoordinator {
       return "";
     }
     String requests = requestGate.verify(update, rollout, host.nanoTime());
-    boolean mayStart = requests.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
+    String experiment = rollout.experiment().verify(rollout, host.nanoTime());
+    String wait = requests.isEmpty() ? experiment : requests;
+    boolean mayStart = wait.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
     String command =
         commandGate.map(gate -> gate.verify(update, rollout, catalog, mayStart)).orElse("");
-    return requests.isEmpty() ? command : requests;
+    return wait.isEmpty() ? command : wait;
   }
 
   /**
@@ -534,7 +536,8 @@ public final class RolloutCoordinator {
             options.timeout(),
             rollout.stagedNodes().size(),
             rollout.nodes(),
-            step.window().needsContent() ? options.accepted().stoppedServices() : List.of());
+            step.window().needsContent() ? options.accepted().stoppedServices() : List.of(),
+            rollout.experiment().isCauseUnclear());
     Optional<String> signature =
         options
             .signer()
@@ -549,7 +552,7 @@ public final class RolloutCoordinator {
                         + ": "
                         + FailureCause.withoutOutput(batch.reason()))
             .or(() -> rollout.failure().map(FailureCause::withoutOutput))
-            .orElse("");
+            .orElse(step.isDirected() ? "only on this node, for comparison" : "");
     Authorship note = step.window().isRollback() ? new Authorship("", cause) : update.authorship();
     return Payload.of(
         note.shorterForms().stream()
@@ -587,7 +590,7 @@ public final class RolloutCoordinator {
         Queries.Config.BATCH
             .request(payload)
             .timeout(queryTimeout)
-            .filterNodes(isForFew ? step.expected() : List.of());
+            .filterNodes(isForFew || step.isDirected() ? step.expected() : List.of());
     long begin = host.nanoTime();
     Set<String> silent = new HashSet<>(step.expected());
     host.query(

@@ -16,15 +16,17 @@ import org.jspecify.annotations.Nullable;
  * back:
  *
  * <ul>
- *   <li>when a window tells it to;
- *   <li>immediately if something that was healthy before fails with the version, or is not healthy
- *       within the publisher's timeout;
+ *   <li>when a window tells it to, or is not healthy when any rollback begins;
+ *   <li>if something that was healthy before fails with the version, or is not healthy within the
+ *       publisher's timeout. While the publisher reports that the cause is unclear, a failing check
+ *       may recover, and no failure is remembered;
  *   <li>after two minutes without a message from the publisher, one batch after another (see {@link
  *       #ROLLBACK_INTERVAL}). An unhealthy node does not wait for its slot.
  * </ul>
  *
  * <p>The node never stages a version number that it has rolled back, so old messages have no
- * effect. The publication of a newer version ends the rolling update.
+ * effect. Only the publisher that requested the rollback can undo it, in a later batch; see {@link
+ * Experiment}. The publication of a newer version ends the rolling update.
  */
 public final class RolloutParticipant {
   /** How long a publisher may be silent before nodes start to roll back. */
@@ -41,6 +43,10 @@ public final class RolloutParticipant {
   static final Duration TAKEOVER_DELAY = Duration.ofSeconds(10);
 
   private static final long SECOND = 1_000_000_000L;
+  private static final String ABORTED = "the version was rolled back manually";
+
+  /** The time that the publisher needs to learn of a failure, and to respond. */
+  private static final long REPLY_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
 
   /** The action that the caller must perform. */
   public enum Action {
@@ -101,6 +107,15 @@ public final class RolloutParticipant {
 
   /** Since when the node has been healthy; null if it is not. */
   private @Nullable Long healthySince;
+
+  /** When the grace period of a failing check began; null if there is none. */
+  private @Nullable Long relapsedAt;
+
+  /** See {@link BatchQuery#isCauseUnclear}. */
+  private boolean isCauseUnclear;
+
+  /** The last batch in which the publisher has requested a rollback; 0 if it has not. */
+  private int rollbackBatch;
 
   /** Creates the state of a node that has never staged a version. */
   public RolloutParticipant() {}
@@ -192,20 +207,29 @@ public final class RolloutParticipant {
         return Action.NONE;
       }
       listen(query, now);
-      if (query.window().rollsBack(last.position())) {
+      if (query.window().rollsBack(last.position())
+          || (query.window().isRollback() && healthySince == null)) {
         reason = "";
+        rollbackBatch = query.batch();
         // A manual abort does not know the content, so it is sent as a deletion.
-        fault = next.deleted() ? "the version was rolled back manually" : "";
+        fault = next.deleted() ? ABORTED : "";
         return Action.ROLL_BACK;
       }
       return Action.NONE;
     }
-    if (hasEnded(query) || (last != null && next.number() <= last.version().number())) {
+    if (last != null
+        && rollbackBatch > 0
+        && query.isAbout(last.version())
+        && query.window().isRollback()) {
+      rollbackBatch = Math.max(rollbackBatch, query.batch());
+      stagedVersion = next.deleted() ? last.returned(ABORTED) : last;
+    }
+    if (hasEnded(query) || isUsed(query)) {
       return Action.NONE;
     }
     if (!next.equals(asked)) {
       asked = next;
-      position = sortKey;
+      position = last != null && query.isAbout(last.version()) ? last.position() : sortKey;
       rejection = rejected;
     } else if (!query.publisher().equals(askedBy)) {
       // Another publisher is retrying, and a validation rule may give a different result.
@@ -225,16 +249,25 @@ public final class RolloutParticipant {
    */
   boolean needsContent(BatchQuery query, @Nullable Version published) {
     Version next = query.version();
-    StagedVersion last = stagedVersion;
     boolean isOver =
-        (published != null && next.number() <= published.number())
-            || isStaged()
-            || (last != null && next.number() <= last.version().number());
+        (published != null && next.number() <= published.number()) || isStaged() || isUsed(query);
     boolean isKnown = next.equals(asked) && query.publisher().equals(askedBy);
     return !isOver && (!isKnown || query.window().stagesOn(position));
   }
 
+  /** Returns whether the node has rolled this number back for good, or a higher one. */
+  private boolean isUsed(BatchQuery query) {
+    StagedVersion last = stagedVersion;
+    if (last == null || query.version().number() > last.version().number()) {
+      return false;
+    }
+    boolean endsExperiment =
+        rollbackBatch > 0 && query.batch() > rollbackBatch && query.publisher().equals(publisher);
+    return !(endsExperiment && query.isAbout(last.version()) && last.fault().isEmpty());
+  }
+
   private void listen(BatchQuery query, long now) {
+    isCauseUnclear = query.isCauseUnclear();
     heardAt = now;
     // The timeout is not signed, so only a publisher's first value is used.
     if (!query.publisher().equals(publisher)) {
@@ -298,6 +331,7 @@ public final class RolloutParticipant {
    */
   void onStaged(BatchQuery query, boolean joint, long now) {
     isJoint = joint;
+    rollbackBatch = 0;
     fault = "";
     stagedVersion = next(query);
     healthySince = null;
@@ -310,13 +344,14 @@ public final class RolloutParticipant {
     rejection = why;
   }
 
-  /**
-   * Processes the observed outcome of the last change.
-   *
-   * @param what a description of what is unhealthy
-   */
-  public Action observe(Effects effects, String what, long now) {
-    if (effects == Effects.WORK) {
+  /** Processes the observed outcome of the last change. */
+  Action observe(NodeEffects.Observation seen, long now) {
+    if (seen.graceNanos() == 0 || !isStaged()) {
+      relapsedAt = null;
+    } else if (relapsedAt == null || isCauseUnclear) {
+      relapsedAt = now;
+    }
+    if (seen.effects() == Effects.WORK) {
       healthySince = healthySince == null ? (Long) now : healthySince;
     } else if (healthySince != null) {
       healthySince = null;
@@ -325,12 +360,13 @@ public final class RolloutParticipant {
     if (!isStaged()) {
       return Action.NONE;
     }
-    reason = what;
+    reason = seen.reason();
+    boolean hasGrace = relapsedAt != null && now - relapsedAt < seen.graceNanos() + REPLY_NANOS;
     boolean isLate = healthySince == null && now - pendingSince > timeout;
-    if (effects != Effects.FAILED && !isLate) {
+    if ((seen.effects() != Effects.FAILED || hasGrace) && !isLate) {
       return Action.NONE;
     }
-    fault = isJoint ? "" : what;
+    fault = isJoint || isCauseUnclear ? "" : reason;
     return Action.ROLL_BACK;
   }
 
@@ -447,7 +483,8 @@ public final class RolloutParticipant {
   }
 
   private BatchResponse answer(State state, String why, long now) {
-    long seconds = healthySince == null ? -1 : (now - healthySince) / SECOND;
+    long unhealthy = relapsedAt == null ? -1 : BatchResponse.RELAPSED;
+    long seconds = healthySince == null ? unhealthy : (now - healthySince) / SECOND;
     StagedVersion last = stagedVersion;
     boolean isAboutLast =
         last != null && state != State.READY && state != State.REJECTED && state != State.OTHER;

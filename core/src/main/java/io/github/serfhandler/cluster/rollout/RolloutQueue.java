@@ -16,6 +16,7 @@ import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,10 @@ import org.jspecify.annotations.Nullable;
  * 50 keys cause one restart of each program rather than 50. If the set fails, each half is retried
  * separately, so that one bad value does not block the others. A {@link FailureMarker} records each
  * failure.
+ *
+ * <p>If an update ends for a reason that says nothing about its values, they stay together in the
+ * queue, and their product backs off until the next change. Each attempt is compared with the time
+ * before it, so a second inconclusive result means that the symptom has followed the values twice.
  */
 public final class RolloutQueue implements AutoCloseable {
   /** Receives the outcome of an update's rollout, on the queue's thread. */
@@ -55,7 +61,7 @@ public final class RolloutQueue implements AutoCloseable {
      */
     void succeeded(Update update) throws InterruptedException;
 
-    /** Called when the update cannot be published. */
+    /** Called when the update cannot be published, or not yet. */
     void ended(Update update, FailureKind how, String reason) throws InterruptedException;
   }
 
@@ -69,6 +75,13 @@ public final class RolloutQueue implements AutoCloseable {
       return update.key().product().equals(other.update.key().product())
           && isFirst == other.isFirst;
     }
+  }
+
+  /** The back-off of a product. */
+  private static final class Retry {
+    final Backoff pauses = new Backoff(Duration.ofSeconds(15), Duration.ofMinutes(5));
+    long due;
+    List<QueuedUpdate> inconclusive = List.of();
   }
 
   /** A rolling update in progress, for one or more updates. */
@@ -93,6 +106,9 @@ public final class RolloutQueue implements AutoCloseable {
 
   @GuardedBy("this")
   private final Map<Key, Failed> failed = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Map<String, Retry> retries = new HashMap<>();
 
   /** When the oldest queued update arrived. */
   @GuardedBy("this")
@@ -147,6 +163,7 @@ public final class RolloutQueue implements AutoCloseable {
         return;
       }
       failed.remove(update.key());
+      retries.remove(update.key().product());
       waitingSince = waiting.isEmpty() ? host.nanoTime() : waitingSince;
       waiting.put(update.key(), new QueuedUpdate(update, isFirst, owner));
     }
@@ -191,9 +208,18 @@ public final class RolloutQueue implements AutoCloseable {
     return waiting.isEmpty();
   }
 
-  /** Returns how long to wait for more changes before the next rollout. */
+  /** Returns how long to wait for more changes or a back-off before the next rollout. */
   private synchronized long gathering() {
-    return waiting.isEmpty() ? 0 : waitingSince + debounce.toNanos() - host.nanoTime();
+    long debounced = waitingSince + debounce.toNanos() - host.nanoTime();
+    return waiting.values().stream()
+        .mapToLong(one -> Math.max(debounced, backoff(one)))
+        .min()
+        .orElse(0);
+  }
+
+  private synchronized long backoff(QueuedUpdate wanted) {
+    Retry retry = retries.get(wanted.update.key().product());
+    return retry == null ? 0 : retry.due - host.nanoTime();
   }
 
   private boolean isNew(QueuedUpdate wanted) throws InterruptedException {
@@ -208,19 +234,20 @@ public final class RolloutQueue implements AutoCloseable {
   // Compared by identity, so that an update which was added again waits behind the others.
   @SuppressWarnings("ReferenceEquality")
   private Collection<QueuedUpdate> candidates() {
-    while (!halves.isEmpty()) {
+    for (Iterator<List<QueuedUpdate>> all = halves.iterator(); all.hasNext(); ) {
       List<QueuedUpdate> left = new ArrayList<>();
-      for (QueuedUpdate wanted : halves.getFirst()) {
+      for (QueuedUpdate wanted : all.next()) {
         if (waiting.get(wanted.update.key()) == wanted) {
           left.add(wanted);
         }
       }
-      if (!left.isEmpty()) {
+      if (left.isEmpty()) {
+        all.remove();
+      } else if (backoff(left.get(0)) <= 0) {
         return left;
       }
-      halves.removeFirst();
     }
-    return waiting.values();
+    return waiting.values().stream().filter(one -> backoff(one) <= 0).toList();
   }
 
   /** Returns the first update and those that can share a change set with it. */
@@ -279,7 +306,7 @@ public final class RolloutQueue implements AutoCloseable {
     }
     try {
       Optional<Duration> pause = now.coordinator.step();
-      if (!isMarked && now.coordinator.rollout().end().orElse(null) == FailureKind.FAILED) {
+      if (!isMarked && outcome(now).orElse(null) == FailureKind.FAILED) {
         mark(now);
       }
       if (pause.isEmpty()) {
@@ -287,7 +314,7 @@ public final class RolloutQueue implements AutoCloseable {
       }
       return pause.orElse(Duration.ZERO);
     } catch (TooLongException | RejectedException | StoreException e) {
-      end(now, FailureKind.NOT_NOW, String.valueOf(e.getMessage()));
+      end(now, FailureKind.REJECTED, String.valueOf(e.getMessage()));
       return Duration.ZERO;
     }
   }
@@ -374,8 +401,24 @@ public final class RolloutQueue implements AutoCloseable {
     return waiting.remove(wanted.update.key(), wanted);
   }
 
+  private synchronized Optional<FailureKind> outcome(Running now) {
+    Retry retry = retries.get(now.coordinator.update().key().product());
+    boolean isRepeated = retry != null && retry.inconclusive.equals(now.wanted);
+    return now.coordinator
+        .rollout()
+        .end()
+        .map(how -> how == FailureKind.INCONCLUSIVE && isRepeated ? FailureKind.FAILED : how);
+  }
+
+  private synchronized void backOff(Running now, FailureKind how) {
+    Retry retry =
+        retries.computeIfAbsent(now.coordinator.update().key().product(), first -> new Retry());
+    retry.due = host.nanoTime() + retry.pauses.next().toNanos();
+    retry.inconclusive = how == FailureKind.INCONCLUSIVE ? now.wanted : retry.inconclusive;
+  }
+
   private void end(Running now) throws InterruptedException {
-    Optional<FailureKind> how = now.coordinator.rollout().end();
+    Optional<FailureKind> how = outcome(now);
     if (how.isPresent()) {
       end(now, how.get(), now.coordinator.rollout().failure().orElse(""));
       return;
@@ -407,7 +450,14 @@ public final class RolloutQueue implements AutoCloseable {
   private void end(Running now, FailureKind how, String reason) throws InterruptedException {
     running = null;
     now.coordinator.stopCommand();
-    if (now.wanted.size() > 1 && how != FailureKind.BUSY) {
+    if (how == FailureKind.NOT_NOW || how == FailureKind.INCONCLUSIVE) {
+      if (areWanted(now.wanted)) {
+        backOff(now, how);
+        for (QueuedUpdate wanted : now.wanted) {
+          wanted.owner.ended(wanted.update, how, reason + "; retrying");
+        }
+      }
+    } else if (now.wanted.size() > 1 && how != FailureKind.BUSY) {
       halve(now.wanted);
     } else {
       long number = now.coordinator.update().version().number();

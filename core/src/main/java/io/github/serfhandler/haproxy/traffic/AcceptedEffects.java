@@ -39,7 +39,7 @@ public record AcceptedEffects(List<String> entries) {
           || !(parts[2].equals(STOPPED) || Effect.of(parts[2]).isPresent())) {
         throw new IllegalArgumentException(
             SafeText.quote(entry)
-                + " is not PRODUCT/SERVICE:EFFECT with the effect stopped, errors, 4xx or slow; use, for example, shop/web:4xx");
+                + " is not PRODUCT/SERVICE:EFFECT with the effect stopped, errors, 3xx, 4xx or slow; use, for example, shop/web:4xx");
       }
     }
     int size = JsonArray.ofTexts(entries).compact().getBytes(UTF_8).length;

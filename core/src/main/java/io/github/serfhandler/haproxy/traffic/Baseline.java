@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * The requests to one service before a rolling update. They are kept by node, because an instance
@@ -18,21 +19,34 @@ final class Baseline {
   /** The evidence that a recent period, or a group of nodes, differs from the rest. */
   private static final double DIFFERENT = 4;
 
+  /** The additional share of successful requests that outranks all other effects. */
+  private static final double MIN_GAIN = 0.03;
+
   /**
    * The requests to a node before it applied the version. Immutable.
    *
    * @param latest the requests of the last 15 seconds
    * @param wasOutlier whether the node was failing already, so that it is not judged
    */
-  record Past(RequestCounts usual, RequestCounts latest, boolean wasOutlier) {}
+  record Past(RequestCounts usual, RequestCounts latest, boolean wasOutlier, long stagedAt) {}
 
   /** The requests to all instances except outliers, before the first batch. */
-  final RequestCounts service;
+  private RequestCounts service;
+
+  /** What became of the clients' requests before the first batch. */
+  RequestCounts clients;
+
+  /** Whether errors from before the update have ended by themselves. */
+  private boolean hasRecovered;
+
+  private final long start;
 
   private final Set<String> outliers = new HashSet<>();
   private final Map<String, Past> nodes = new HashMap<>();
 
-  Baseline(Collection<InstanceTraffic> instances, long start) {
+  Baseline(Collection<InstanceTraffic> instances, RequestHistory results, long start) {
+    this.start = start;
+    clients = before(seconds -> results.between(start - seconds * SECOND, start));
     instances.stream()
         .filter(one -> one.wasOutlierAt(start))
         .forEach(one -> outliers.add(one.alias()));
@@ -44,15 +58,49 @@ final class Baseline {
     return outliers.contains(node);
   }
 
-  /** Returns the past of an updated node, which the first call records. */
+  /**
+   * Returns the past of an updated node. If it stages the version again, only the latest part
+   * changes.
+   */
   Past of(String node, List<InstanceTraffic> instances, long stagedAt) {
-    return nodes.computeIfAbsent(
-        node,
-        first ->
-            new Past(
-                before(instances, stagedAt),
-                sum(instances, stagedAt - 15 * SECOND, stagedAt),
-                instances.stream().anyMatch(one -> one.wasOutlierAt(stagedAt))));
+    Past past = nodes.get(node);
+    if (past == null || past.stagedAt != stagedAt) {
+      past =
+          new Past(
+              past == null ? before(instances, stagedAt) : past.usual,
+              sum(instances, stagedAt - 15 * SECOND, stagedAt),
+              past == null
+                  ? instances.stream().anyMatch(one -> one.wasOutlierAt(stagedAt))
+                  : past.wasOutlier,
+              stagedAt);
+      nodes.put(node, past);
+    }
+    return past;
+  }
+
+  /** Replaces the past once instances without the version show that it no longer applies. */
+  void refresh(List<InstanceTraffic> unchanged, long now) {
+    RequestCounts recent = sum(unchanged, now - 9 * SECOND, now);
+    if (isBetter(recent, service) && isBetter(recent, before(unchanged, start))) {
+      service = recent;
+      clients = recent;
+      hasRecovered = true;
+    }
+  }
+
+  /** Returns whether errors have given way to 2xx responses, or most responses have become 2xx. */
+  static boolean isBetter(RequestCounts own, RequestCounts other) {
+    double gain = without2xx(other).share() - without2xx(own).share();
+    boolean hasFewerErrors = other.forClients().share() - own.forClients().share() >= MIN_GAIN;
+    return !without2xx(own).isEmpty()
+        && gain >= (hasFewerErrors ? MIN_GAIN : 0.5)
+        && without2xx(other).evidenceAbove(without2xx(own)) >= Effect.STRONG;
+  }
+
+  private static FailureRate without2xx(RequestCounts counts) {
+    long failed = counts.errors() + counts.unanswered();
+    return new FailureRate(
+        failed + counts.clientErrors() + counts.redirects(), failed + counts.succeeded());
   }
 
   /** Returns the past of some nodes, or the service's if that is similar and has more requests. */
@@ -62,24 +110,27 @@ final class Baseline {
     boolean differs =
         (effect.isAbove(own, all) && own.evidenceAbove(all) >= Effect.WEAK)
             || all.evidenceAbove(own) >= DIFFERENT;
-    return differs || own.total() > all.total() ? own : all;
+    return !hasRecovered && (differs || own.total() > all.total()) ? own : all;
   }
 
-  /** Prefers a shorter period if errors began in it, because the average would hide them. */
   private static RequestCounts before(List<InstanceTraffic> instances, long end) {
+    return before(seconds -> sum(instances, end - seconds * SECOND, end));
+  }
+
+  /** Prefers a shorter period if failures began or ended in it, which the average would hide. */
+  private static RequestCounts before(Function<Integer, RequestCounts> last) {
     return RequestReport.PAST_SECONDS.stream()
-        .map(seconds -> sum(instances, end - seconds * SECOND, end))
-        .reduce(
-            (longer, recent) ->
-                recent.completed().failed() > 1
-                        && Effect.ERRORS.evidence(
-                                recent.completed(),
-                                longer.minus(recent).completed(),
-                                FailureRate.NONE)
-                            >= DIFFERENT
-                    ? recent
-                    : longer)
+        .map(last)
+        .reduce((longer, recent) -> differs(recent, longer.minus(recent)) ? recent : longer)
         .orElseThrow();
+  }
+
+  private static boolean differs(RequestCounts recent, RequestCounts earlier) {
+    return isBetter(recent, earlier)
+        || isBetter(earlier, recent)
+        || (recent.completed().failed() > 1
+            && Effect.ERRORS.evidence(recent.completed(), earlier.completed(), FailureRate.NONE)
+                >= DIFFERENT);
   }
 
   static RequestCounts sum(List<InstanceTraffic> instances, long begin, long end) {

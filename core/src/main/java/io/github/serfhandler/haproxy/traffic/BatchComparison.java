@@ -32,9 +32,11 @@ import java.util.stream.IntStream;
  *   <li>The first batch, the first two batches, and so on. A fault that takes a minute to show
  *       appears in that order, whereas the outage of a shared database affects all instances at
  *       once.
- *   <li>For errors, also the instances outside the current batch, against their past alone. They
- *       may depend on an updated instance of another service.
+ *   <li>For errors, also all requests of the service's clients, against their past alone.
  * </ul>
+ *
+ * <p>Nothing is reported while the updated instances serve more of their requests than the old
+ * version does, or if that served next to none.
  *
  * <p>Windows from 3 s to 2 minutes are examined, so that a busy service is judged quickly and a
  * quiet one at all. A regression is certain if it is significant and shows in each third of a
@@ -46,16 +48,17 @@ final class BatchComparison {
   // How many seconds an effect must last to be certain.
   private static final int LARGE_RISE_SECONDS = 3;
   private static final int SMALL_RISE_SECONDS = 9;
+  private static final int UNCOMPARED_SECONDS = 15;
   private static final int LASTING_SECONDS = 30;
 
   /** The mean response time from which requests pile up, rather than being slow. */
   private static final double PILE_UP_SECONDS = 3;
 
-  /** An error rate that would have stood out if it had begun in one batch after another. */
-  private static final double OUTAGE_SHARE = 0.15;
+  /** With this share of errors, a service has nothing left to lose. */
+  private static final double OUTAGE_SHARE = 0.95;
 
   /** Instances whose requests are added up. Each window is summed only once. */
-  private final class Group {
+  private class Group {
     final List<InstanceTraffic> instances = new ArrayList<>();
     final Map<Integer, RequestCounts> windows = new HashMap<>();
     RequestCounts past = RequestCounts.NONE;
@@ -75,6 +78,11 @@ final class BatchComparison {
   private final NavigableMap<Batch, Group> updated =
       new TreeMap<>(Comparator.comparingInt(batch -> batch.number));
   private final Group unchanged = new Group();
+  private final Group clients;
+
+  /** The recent requests to all updated instances, since they became healthy. */
+  private RequestCounts served = RequestCounts.NONE;
+
   private final List<Regression> found = new ArrayList<>();
   private Finding worst = Finding.NONE;
   private FailureRate seen = FailureRate.NONE;
@@ -88,6 +96,7 @@ final class BatchComparison {
   BatchComparison(
       String service,
       Collection<InstanceTraffic> instances,
+      RequestHistory results,
       Map<String, Batch> batches,
       Batch current,
       Baseline baseline,
@@ -98,6 +107,14 @@ final class BatchComparison {
     this.baseline = baseline;
     this.accepted = query.accepted();
     this.now = now;
+    this.clients =
+        new Group() {
+          @Override
+          RequestCounts last(int seconds) {
+            RequestCounts counts = results.between(now - seconds * SECOND, now);
+            return new RequestCounts(counts.succeeded(), counts.errors(), 0, 0);
+          }
+        };
     instances.stream()
         .collect(Collectors.groupingBy(InstanceTraffic::alias))
         .forEach(
@@ -110,6 +127,16 @@ final class BatchComparison {
                 unchanged.instances.addAll(own);
               }
             });
+    baseline.refresh(unchanged.instances, now);
+  }
+
+  private boolean isNoLoss() {
+    RequestCounts control = unchanged.last(LASTING_SECONDS);
+    return isNoLoss(baseline.clients) && (control.forClients().isEmpty() || isNoLoss(control));
+  }
+
+  private boolean isNoLoss(RequestCounts old) {
+    return old.forClients().share() >= OUTAGE_SHARE || Baseline.isBetter(served, old);
   }
 
   private void add(
@@ -121,13 +148,14 @@ final class BatchComparison {
             phase);
     Baseline.Past past = baseline.of(node, instances, batch.stagedAt);
     instances.forEach(one -> one.follow(times, now));
+    // Earlier requests may have reached the old version, and a sample covers a second.
+    long healthy = Math.max(0, now - batch.warmAt + TrafficQuery.WARM_UP.toNanos() - SECOND);
+    served =
+        served.plus(
+            Baseline.sum(instances, now - Math.min(healthy, LASTING_SECONDS * SECOND), now));
     if (batch.equals(current)) {
       seen = seen.plus(Baseline.sum(instances, batch.stagedAt, now).completed());
-      // Earlier requests may have reached the old version, and a sample covers a second.
-      long healthyAt = batch.warmAt - TrafficQuery.WARM_UP.toNanos() + SECOND;
-      isBatchUsed |=
-          now - healthyAt > 0
-              && !Baseline.sum(instances, healthyAt, now).withUnanswered().isEmpty();
+      isBatchUsed |= !Baseline.sum(instances, now - healthy, now).withUnanswered().isEmpty();
     }
     if (!past.wasOutlier()) {
       Group group = updated.computeIfAbsent(batch, first -> new Group());
@@ -166,7 +194,8 @@ final class BatchComparison {
                 hangs,
                 effect.rate(all),
                 baseline.reference(effect, past),
-                FailureRate.NONE));
+                FailureRate.NONE,
+                /* isCompared= */ true));
         if (now - one.lastVerdictAt >= SMALL_RISE_SECONDS * SECOND) {
           one.retrySoon();
         }
@@ -185,7 +214,7 @@ final class BatchComparison {
         : Optional.of(
             new RequestReport(
                 service,
-                worst,
+                isNoLoss() ? Finding.NONE : worst,
                 seen,
                 batch.last(seconds).completed(),
                 baseline.reference(Effect.ERRORS, batch.past),
@@ -205,6 +234,9 @@ final class BatchComparison {
 
   /** Returns the worst regression of each kind. */
   List<Regression> regressions() {
+    if (isNoLoss()) {
+      return List.of();
+    }
     for (Effect effect : Effect.values()) {
       if (!accepted.contains(service, effect)) {
         compare(effect);
@@ -213,7 +245,7 @@ final class BatchComparison {
     Set<List<Object>> kinds = new HashSet<>();
     found.sort(Regression.WORST_FIRST);
     return found.stream()
-        .filter(one -> kinds.add(List.of(one.effect(), one.isServiceWide())))
+        .filter(one -> kinds.add(List.of(one.effect(), one.isServiceWide(), one.isCompared())))
         .toList();
   }
 
@@ -221,15 +253,23 @@ final class BatchComparison {
     for (Batch batch : updated.keySet()) {
       List<Group> later = new ArrayList<>(updated.tailMap(batch, false).values());
       later.add(unchanged);
-      new Comparison(effect, List.copyOf(updated.headMap(batch, true).values()), later)
-          .search(age(batch));
+      List<Group> own = List.copyOf(updated.headMap(batch, true).values());
+      Comparison comparison = new Comparison(effect, own, later);
+      comparison.wasIdle =
+          current.stagedAt - batch.warmAt > 0
+              && own.stream()
+                  .allMatch(
+                      group ->
+                          Baseline.sum(group.instances, batch.warmAt, current.stagedAt)
+                              .equals(RequestCounts.NONE));
+      comparison.search(age(batch));
     }
     Group batch = updated.get(current);
     if (batch != null && updated.size() > 1) {
       new Comparison(effect, List.of(batch), outsideBatch()).search(age(current));
     }
     if (effect == Effect.ERRORS) {
-      new Comparison(effect, outsideBatch(), List.of()).search(age(current));
+      new Comparison(effect, List.of(clients), List.of()).search(age(current));
     }
   }
 
@@ -262,13 +302,16 @@ final class BatchComparison {
 
     private final FailureRate past;
 
+    /** Whether the instances passed without requests, so that their failures need no control. */
+    private boolean wasIdle;
+
     Comparison(Effect effect, List<Group> own, List<Group> others) {
       this.effect = effect;
       this.own = own;
       this.others = others;
       past =
           others.isEmpty()
-              ? effect.rate(baseline.service)
+              ? baseline.clients.forClients()
               : baseline.reference(
                   effect,
                   own.stream()
@@ -302,13 +345,10 @@ final class BatchComparison {
         return; // An old burst would otherwise stay suspicious until the timeout.
       }
       FailureRate control = effect.rate(last(others, seconds));
-      if (control.isEmpty() && !others.isEmpty() && own.size() > 1) {
-        // All instances are updated, so the last requests with the old version must do.
-        if (effect == Effect.ERRORS
-            && third(own, seconds, 0).share() >= OUTAGE_SHARE
-            && hadRequests()) {
-          return;
-        }
+      boolean isCompared = !control.isEmpty() || wasIdle;
+      if (!isCompared && !others.isEmpty()) {
+        // No other instance has requests, so the last ones with the old version must do.
+
         control = effect.rate(own.get(own.size() - 1).latest);
       }
       double evidence = effect.evidence(rate, past, control);
@@ -323,13 +363,9 @@ final class BatchComparison {
                 isCertain,
                 rate,
                 past,
-                control));
+                control,
+                isCompared));
       }
-    }
-
-    /** Returns whether at least two batches were in use, so that they could have differed. */
-    private boolean hadRequests() {
-      return own.stream().filter(group -> group.past.completed().total() > 0).count() > 1;
     }
 
     private boolean isLasting(FailureRate rate, int seconds, double evidence) {
@@ -339,12 +375,12 @@ final class BatchComparison {
         FailureRate control = third(others, seconds, i);
 
         // The restart of the current batch can disturb the instances that depend on it.
-        boolean isDisturbed = control.isEmpty() && seconds > age(current);
+        boolean isDisturbed = control.isEmpty() && !wasIdle && seconds > age(current);
         if (isDisturbed || !effect.isAbove(part, past) || !effect.isAbove(part, control)) {
           return false;
         }
         // Without other instances, only time tells a fault from a brief outage of a dependency.
-        needed = control.isEmpty() ? LASTING_SECONDS : needed;
+        needed = control.isEmpty() && !wasIdle ? UNCOMPARED_SECONDS : needed;
       }
       return effect == Effect.SLOW
           ? pilesUp(seconds, evidence)

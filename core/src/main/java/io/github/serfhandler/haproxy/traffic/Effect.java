@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 public enum Effect {
   /** More requests fail: one percentage point more, and one and a half times the odds. */
   ERRORS("errors"),
+  /** Most responses have a 3xx status, and far more than before. */
+  REDIRECTS("3xx"),
   /** Most responses have a 4xx status, and far more than before. */
   CLIENT_ERRORS("4xx"),
   /** Requests wait four times as long on average, and about a tenth of a second longer. */
@@ -50,6 +52,7 @@ public enum Effect {
     long seconds = counts.waitMillis() / 1000;
     return switch (this) {
       case ERRORS -> counts.completed();
+      case REDIRECTS -> new FailureRate(counts.redirects(), counts.forClients().total());
       case CLIENT_ERRORS -> new FailureRate(counts.clientErrors(), counts.forClients().total());
       case SLOW -> new FailureRate(seconds, seconds + counts.withUnanswered().total());
     };
@@ -64,7 +67,7 @@ public enum Effect {
   boolean isAbove(FailureRate own, FailureRate other) {
     return switch (this) {
       case ERRORS -> own.isAbove(other, 0.01, 1.5);
-      case CLIENT_ERRORS -> own.share() > 0.5 && own.isFarAbove(other);
+      case REDIRECTS, CLIENT_ERRORS -> own.share() > 0.5 && own.isFarAbove(other);
       case SLOW ->
           own.failed() >= MIN_WAIT_SECONDS
               && seconds(own) >= Math.max(4 * seconds(other), seconds(other) + 0.1);
@@ -96,7 +99,7 @@ public enum Effect {
     String seen =
         switch (this) {
           case ERRORS -> "%s to %s fail".formatted(own, service);
-          case CLIENT_ERRORS -> "%s to %s get a 4xx status".formatted(own, service);
+          case REDIRECTS, CLIENT_ERRORS -> "%s to %s get a %s status".formatted(own, service, word);
           case SLOW -> "requests to %s wait %s on average".formatted(service, amount(own));
         };
     List<String> references = new ArrayList<>();

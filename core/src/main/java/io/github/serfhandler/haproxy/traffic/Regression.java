@@ -15,6 +15,8 @@ import java.util.Optional;
  *     empty if the observation concerns the service as a whole
  * @param isCertain whether the effect is both significant and lasting, so that waiting is pointless
  * @param own the {@linkplain Effect#rate rate} of the affected instances
+ * @param isCompared whether other instances did better at the same time, which rules out a shared
+ *     cause
  */
 public record Regression(
     String service,
@@ -23,9 +25,11 @@ public record Regression(
     boolean isCertain,
     FailureRate own,
     FailureRate past,
-    FailureRate others) {
+    FailureRate others,
+    boolean isCompared) {
   static final Comparator<Regression> WORST_FIRST =
-      Comparator.comparing((Regression one) -> !one.isServiceWide())
+      Comparator.comparing(Regression::isCompared)
+          .thenComparing(one -> !one.isServiceWide())
           .thenComparing(Regression::isCertain)
           .thenComparingDouble(Regression::evidence)
           .reversed();
@@ -54,6 +58,9 @@ public record Regression(
       values.add(JsonValue.of(rate.failed()));
       values.add(JsonValue.of(rate.total()));
     }
+    if (!isCompared && !isServiceWide()) {
+      values.add(JsonValue.of(false)); // Earlier releases neither send nor read this field.
+    }
     return JsonArray.of(values);
   }
 
@@ -69,6 +76,9 @@ public record Regression(
                     row.get(3).asBoolean(),
                     RequestReport.rate(row, 4),
                     RequestReport.rate(row, 6),
-                    RequestReport.rate(row, 8)));
+                    RequestReport.rate(row, 8),
+                    row.size() > FIELDS
+                        ? row.get(FIELDS).asBoolean()
+                        : !row.get(1).asText().isEmpty()));
   }
 }

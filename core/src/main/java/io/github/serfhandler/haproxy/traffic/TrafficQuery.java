@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
  * @param times the times of the batch as a whole
  * @param offset the number of updated nodes that precede {@code nodes}
  * @param nodes the {@linkplain #alias aliases} of up to {@link #MAX_NODES} nodes of the batch
+ * @param control the alias of an updated node that has rolled back for comparison; may be empty
  */
 public record TrafficQuery(
     String product,
@@ -35,7 +36,8 @@ public record TrafficQuery(
     UpdatedNode times,
     int offset,
     List<String> nodes,
-    AcceptedEffects accepted) {
+    AcceptedEffects accepted,
+    String control) {
   /** The name of the query. */
   public static final String NAME = "service_traffic";
 
@@ -73,8 +75,11 @@ public record TrafficQuery(
 
   /** Returns the payload that {@link #parse} reads. */
   public byte[] payload() {
-    return JsonObject.builder()
-        .put("p", product)
+    JsonObject.Builder json = JsonObject.builder();
+    if (!control.isEmpty()) {
+      json.put("c", control);
+    }
+    return json.put("p", product)
         .put("u", update)
         .put("i", coordinator)
         .put("n", batch)
@@ -108,6 +113,7 @@ public record TrafficQuery(
         number(json.required("o")),
         aliases(json.required("m")),
         new AcceptedEffects(
-            json.required("a").asArray().elements().stream().map(JsonValue::asText).toList()));
+            json.required("a").asArray().elements().stream().map(JsonValue::asText).toList()),
+        json.member("c").map(JsonValue::asText).orElse(""));
   }
 }

@@ -58,6 +58,7 @@ public final class UpdateWatches {
                 query.batch(), number -> new Batch(number, query.times().stagedAt(now)));
         batch.warmAt = now - TimeUnit.MILLISECONDS.toNanos(query.times().warmMillis());
         query.nodes().forEach(node -> nodes.putIfAbsent(node, batch));
+        nodes.remove(query.control());
         known = Math.max(known, query.offset() + query.nodes().size());
       }
     }
@@ -99,11 +100,13 @@ public final class UpdateWatches {
                   watch.baselines.computeIfAbsent(
                       service,
                       first ->
-                          new Baseline(instances, watch.batches.firstEntry().getValue().stagedAt));
+                          new Baseline(
+                              instances, clients, watch.batches.firstEntry().getValue().stagedAt));
               BatchComparison comparison =
                   new BatchComparison(
                       service.service(),
                       instances,
+                      clients,
                       watch.nodes,
                       watch.batches.lastEntry().getValue(),
                       baseline,

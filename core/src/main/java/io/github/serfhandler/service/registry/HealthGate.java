@@ -27,8 +27,9 @@ import java.util.stream.Collectors;
  * checks of 8081, and then ignores a registration that was left behind on 8080.
  *
  * <ul>
- *   <li>A check that fails after it has passed fails the gate. So do a crashed container, and a
- *       service that goes down more than twice per instance.
+ *   <li>A check that fails after it has passed fails the gate, with a grace period if the
+ *       application still runs. A crashed container fails it too, as does a service that goes down
+ *       more than twice per instance.
  *   <li>An application may restart some seconds after the change. If it stops within the first 30
  *       s, the gate waits for its return.
  *   <li>A drained instance is missing, because units drain their service for a restart. An
@@ -42,6 +43,7 @@ public final class HealthGate {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(3).toNanos();
 
   private static final long RESTART_WINDOW_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long MAX_GRACE_NANOS = Duration.ofSeconds(30).toNanos();
   private static final int MAX_OUTAGES_PER_INSTANCE = 2;
 
   /** Also the lock that guards all other fields. */
@@ -51,6 +53,10 @@ public final class HealthGate {
   private final Set<String> brokenBefore;
   private final Map<String, Integer> baseline;
   private final Map<String, Service> observed = new HashMap<>();
+
+  /** The services that look like jobs, because they have no check or no other instance. */
+  private final Set<String> jobs = new HashSet<>();
+
   private Set<String> stopped = Set.of();
   private boolean hasBegun;
   private boolean isRollback;
@@ -65,13 +71,19 @@ public final class HealthGate {
   /**
    * The current result of the gate. Immutable.
    *
-   * @param isFailure whether the change has failed, so that there is no point in waiting
+   * @param isFailure whether the change has failed, rather than not being complete yet
    * @param reason one line that says what is unhealthy and contains no configuration data; empty if
    *     everything is healthy
    * @param service the service that the reason is about, as {@code PRODUCT/SERVICE}; may be empty
+   * @param graceNanos how much later other nodes would report the failure if it had a shared cause;
+   *     0 if there is no point in waiting
    */
-  public record Result(boolean isFailure, String reason, String service) {
+  public record Result(boolean isFailure, String reason, String service, long graceNanos) {
     static final Result HEALTHY = new Result(false, "", "");
+
+    Result(boolean isFailure, String reason, String service) {
+      this(isFailure, reason, service, 0);
+    }
 
     private boolean isHealthy() {
       return reason.isEmpty();
@@ -79,7 +91,9 @@ public final class HealthGate {
 
     /** Returns the worse result, or this one if they are equally bad. */
     private Result and(Result other) {
-      return isHealthy() || (other.isFailure && !isFailure) ? other : this;
+      return isHealthy() || (other.isFailure && (!isFailure || other.graceNanos < graceNanos))
+          ? other
+          : this;
     }
   }
 
@@ -118,7 +132,11 @@ public final class HealthGate {
       }
       Map<String, Integer> baseline = new HashMap<>();
       serving.forEach((name, addresses) -> baseline.put(name, Math.max(1, addresses.size())));
-      return new HealthGate(services, broken, baseline);
+      HealthGate gate = new HealthGate(services, broken, baseline);
+      registrations.effective().stream()
+          .filter(one -> one.checks.all().isEmpty() || !services.checkLoop().hasHealthyPeer(one))
+          .forEach(one -> gate.jobs.add(one.name()));
+      return gate;
     }
   }
 
@@ -174,6 +192,11 @@ public final class HealthGate {
    * checks then run every few seconds.
    */
   public Result result() {
+    return result(/* isUsed= */ true);
+  }
+
+  /** Like {@link #result()}, but a job may end unless something on this node uses the change. */
+  public Result result(boolean isUsed) {
     synchronized (services) {
       if (!hasBegun) {
         return Result.HEALTHY;
@@ -196,6 +219,7 @@ public final class HealthGate {
       Map<String, List<Registration>> registered =
           registrations.all().stream().collect(Collectors.groupingBy(Registration::name));
       Set<String> names = new TreeSet<>(baseline.keySet());
+      names.removeIf(name -> !isUsed && jobs.contains(name));
       names.addAll(registered.keySet());
       names.removeAll(stopped);
       observed.keySet().retainAll(names);
@@ -365,7 +389,9 @@ public final class HealthGate {
         String reason = one + " is unhealthy" + (output.isEmpty() ? "" : ": " + output);
         boolean isFailure =
             hasPassed && !check.isRecovering() && !check.mayBeTransient(INTERVAL_NANOS);
-        result = result.and(new Result(isFailure, reason, service));
+        boolean mayBeShared = isFailure && !check.isServiceGone() && !check.isOverdue(now);
+        long grace = mayBeShared ? Math.min(check.detectionSpread(), MAX_GRACE_NANOS) : 0;
+        result = result.and(new Result(isFailure, reason, service, grace));
       } else if (!hasPassed && check.state().problem().isEmpty()) {
         String reason = "the check %s of %s has not passed yet".formatted(check.spec.id(), one);
         result = result.and(new Result(false, reason, service));

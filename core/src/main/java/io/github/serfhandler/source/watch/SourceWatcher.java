@@ -89,7 +89,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    */
   private static final Duration BUSY_PAUSE = Duration.ofSeconds(20);
 
-  /** Delay before a value is retried if some nodes did not accept it or were unavailable. */
+  /** Delay before a value is compared again if its rolling update has ended without a verdict. */
   private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
 
   private static final Duration STEP_DELAY = Duration.ofSeconds(1);
@@ -677,7 +677,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     Feed feed = new Feed(false);
     switch (how) {
       case BUSY -> rechecks.after(BUSY_PAUSE, key);
-      case NOT_NOW -> {
+      case NOT_NOW, REJECTED, INCONCLUSIVE -> {
         applyDecision(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
         rechecks.after(MISSING_PAUSE, key);
       }

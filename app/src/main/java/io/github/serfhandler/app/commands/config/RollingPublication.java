@@ -64,7 +64,7 @@ final class RollingPublication {
           "--accept",
           ValueTypes.texts("EFFECTS", ","),
           null,
-          "with --rolling, intended effects, as PRODUCT/SERVICE:stopped, :errors, :4xx or :slow");
+          "with --rolling, intended effects, as PRODUCT/SERVICE:stopped, :errors, :3xx, :4xx or :slow");
 
   /** The options that require {@link #ROLLING}. */
   static final List<Setting<?>> OPTIONS = List.of(SOAK, VERIFY, ACCEPT);
@@ -237,8 +237,9 @@ final class RollingPublication {
 
   /**
    * Returns the version number of a rolling update that the responding nodes have heard of; -1 if
-   * there is none. A silent node may be the only one that has staged it. In that case the rollback
-   * target is the published version, not its predecessor.
+   * there is none. A silent node may be the only one that has staged it, or that node may have
+   * rolled back only for comparison. In that case the rollback target is the published version, not
+   * its predecessor.
    *
    * @throws FailedException if nodes are silent and no other node can report on rolling updates
    */
@@ -246,12 +247,12 @@ final class RollingPublication {
     SortedSet<String> silent = ProductNodes.names();
     silent.addAll(answers.silent());
     silent.addAll(answers.busy().keySet());
-    if (silent.isEmpty()) {
+    long published = highest(status -> status.version().map(Version::number).orElse(-1L));
+    if (silent.isEmpty() && highest(status -> status.takenBack().orElse(-1L)) <= published) {
       return -1;
     }
-    long published = highest(status -> status.version().map(Version::number).orElse(-1L));
     Optional<List<RolloutProgress>> rollouts = cluster.rollouts(key, answers.statuses().keySet());
-    if (rollouts.isEmpty()) {
+    if (rollouts.isEmpty() && !silent.isEmpty()) {
       throw new FailedException(
           "cannot roll back %s: %s may have staged a newer version but does not respond; start serf-handler there, or specify the version that all nodes should have: %s --to=VERSION (%s)"
               .formatted(
@@ -260,7 +261,8 @@ final class RollingPublication {
                   LocalCopy.command("rollback", key),
                   LocalCopy.command("history", key)));
     }
-    return rollouts.get().stream()
+    return rollouts.orElse(List.of()).stream()
+        .filter(rollout -> !rollout.isReturn() || !silent.isEmpty())
         .filter(rollout -> rollout.key().equals(key) && rollout.version() > published)
         .mapToLong(RolloutProgress::version)
         .max()
