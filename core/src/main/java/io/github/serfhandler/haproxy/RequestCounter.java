@@ -66,6 +66,9 @@ final class RequestCounter {
   /** An upper bound of the open connections that have been upgraded. */
   private long tunnels;
 
+  /** The 4xx responses of the previous reading whose connections may still be open. */
+  private long rejections;
+
   /** A lower bound of the requests that have caused no event since their attempt. */
   private long unexplained;
 
@@ -168,7 +171,19 @@ final class RequestCounter {
     tunnels += rise(row, INFORMATIONAL);
     long idle = clamp(rise(row, SERVER_ABORTS) - rise(row, RESPONSE_ERRORS), tunnels);
     tunnels = min(tunnels - idle, row.open());
-    return rise(row, SERVER_ABORTS) - idle;
+    return rise(row, SERVER_ABORTS) - idle - rejectedUploads(row);
+  }
+
+  /**
+   * Estimates the resets that followed a complete response. A server that rejects an upload closes
+   * the connection without reading the rest, and HAProxy counts exactly the same events as for a
+   * broken body. A 4xx response is short and rarely breaks off, so each can explain one reset.
+   */
+  private long rejectedUploads(ServerStatistics row) {
+    long resets = min(rise(row, SERVER_ABORTS), rise(row, RESPONSE_ERRORS));
+    long candidates = min(rejections, established()) + rise(row, STATUS_4XX);
+    rejections = clamp(candidates - resets, rise(row, STATUS_4XX));
+    return min(resets, candidates);
   }
 
   /**

@@ -92,6 +92,7 @@ final class RequestSampler {
     // Confined to the thread that polls.
     @Nullable ServerStatistics backend;
     Map<String, RequestCounter> servers = Map.of();
+    UnservedCounter unserved = new UnservedCounter();
 
     /** Whether the requests of a server without a counter are known to be recent. */
     boolean startsAtZero;
@@ -279,14 +280,17 @@ final class RequestSampler {
       Watched watched = entry.getValue();
       watched.sampledAt = now;
       watched.hasNewCounts = false;
+      List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
+      long unserved = 0;
       if (watched.backend != null) {
         watched.mismatch.observe(watched.backend, socket, now);
+        unserved = watched.unserved.next(watched.backend, rows, watched.startsAtZero);
       }
-      List<ServerStatistics> rows = servers.getOrDefault(entry.getKey(), List.of());
       Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
       needsUpdate |= findLeaks(watched, wanted, rows, now);
-      suspects.addAll(watched.traffic.record(samples(watched, wanted, rows), 0, isEjecting, now));
+      suspects.addAll(
+          watched.traffic.record(samples(watched, wanted, rows), unserved, isEjecting, now));
       Set<Instance> ejected = watched.traffic.ejected();
       needsUpdate |= !ejected.equals(before) || hasWrongWeight(ejected, wanted, rows);
       forgetLeaks(watched, now);
@@ -304,7 +308,7 @@ final class RequestSampler {
     try {
       return read("show stat -1 2 -1");
     } catch (NotRunningException | NoSocketException e) {
-      return List.of(); // Without backends, all verdicts end.
+      return List.of(); // Without backends, the verdicts expire.
     }
   }
 
@@ -318,6 +322,7 @@ final class RequestSampler {
         watched.backend = null;
         watched.mismatch = new ProtocolMismatch();
         watched.servers = Map.of();
+        watched.unserved = new UnservedCounter();
         watched.startsAtZero = !process.isEmpty();
       }
       process = current;
@@ -390,15 +395,21 @@ final class RequestSampler {
     for (ServerStatistics row : rows) {
       RequestCounter counter = watched.servers.get(row.name());
       ServerStatistics last = counter == null ? null : counter.last();
-      boolean isKnown = last == null ? watched.startsAtZero : row.continues(last);
-      if (counter == null || !isKnown || counter.isResetIn(row)) {
+      Instance instance = row.isUsable() ? wanted.get(row.endpoint()) : null;
+      boolean isKnown =
+          last == null ? watched.startsAtZero : instance == null || row.continues(last);
+      if (counter == null || counter.isResetIn(row)) {
+        counter = new RequestCounter(mode == Mode.GRPC);
+      } else if (!isKnown) {
+        // The requests may belong to the previous instance in this slot.
+        watched.traffic.addDeparted(counter.next(row).ended());
         counter = new RequestCounter(mode == Mode.GRPC);
       }
       next.put(row.name(), counter);
       Sample sample = isKnown ? counter.next(row) : counter.skip(row);
-
-      Instance instance = wanted.get(row.endpoint());
-      if (instance != null && row.isUsable()) {
+      if (instance == null) {
+        watched.traffic.addDeparted(sample.ended());
+      } else {
         samples.put(instance, sample.withSkipped(watched.skipped));
       }
     }

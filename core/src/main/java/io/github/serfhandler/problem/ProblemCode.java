@@ -159,7 +159,8 @@ public enum ProblemCode {
   RUN_MISSING(144, Kind.HANDLER),
   EVENTS_HANDLED_TWICE(145, Kind.HANDLER),
   CONNECTIONS_UNMANAGED(146, Kind.MACHINE),
-  PROTOCOL_MISMATCH(147, Kind.SERVICE);
+  PROTOCOL_MISMATCH(147, Kind.SERVICE),
+  ERROR_RATE_HIGH(148, Kind.SERVICE);
 
   private final int number;
   private final Kind kind;
@@ -204,7 +205,10 @@ public enum ProblemCode {
 
   /** Returns whether a load balancer reports the problem because requests fail. */
   public boolean isOfRequests() {
-    return this == INSTANCE_OUTLIER || this == REQUESTS_FAILING || this == SERVICE_OVERLOADED;
+    return this == INSTANCE_OUTLIER
+        || this == REQUESTS_FAILING
+        || this == SERVICE_OVERLOADED
+        || this == ERROR_RATE_HIGH;
   }
 
   /** Returns the kind of the problems that are created with this code. */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.haproxy;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Instance;
@@ -13,6 +14,9 @@ import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Reactions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -301,6 +305,7 @@ class EjectionIT {
     assertThat(requestsToFaulty(9)).isEqualTo(3 * PER_SECOND);
     assertThat(problems()).containsExactly(ProblemCode.REQUESTS_FAILING);
     haproxy.kill();
+    time.addAndGet(Duration.ofMinutes(1).toNanos());
     Awaitility.await()
         .ignoreExceptionsInstanceOf(LiveUpdateException.class)
         .untilAsserted(
@@ -347,7 +352,7 @@ class EjectionIT {
     assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
     faulty.respondWith(200);
     assertThat(requestsToFaulty(8)).isGreaterThan(PER_SECOND);
-    assertThat(problems()).isEmpty();
+    assertThat(problems()).isSubsetOf(ProblemCode.ERROR_RATE_HIGH);
     assertThat(stateOfFaulty().isChecked()).isTrue();
   }
 
@@ -365,7 +370,7 @@ class EjectionIT {
         .containsExactly(ProblemCode.INSTANCE_OUTLIER, ProblemCode.EJECTION_INEFFECTIVE);
     faulty.respondWith(200);
     assertThat(stickyRequestsToFaulty(12)).isPositive();
-    assertThat(problems()).isEmpty();
+    assertThat(problems()).containsExactly(ProblemCode.ERROR_RATE_HIGH);
   }
 
   @ParameterizedTest
@@ -456,15 +461,102 @@ class EjectionIT {
   @ValueSource(ints = {3, 60})
   void countsEachRequestAroundAReload(int requests) throws Exception {
     start("", UnaryOperator.identity());
+    reload();
+    for (int i = 0; i < requests; i++) {
+      assertThat(TestWebServer.get(port, "/")).startsWith("127.");
+    }
+    poll();
+    assertCounts(requests, 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HTTP, left", "HTTP, maint", "HTTP, drain", "TCP, left", "TCP, maint"})
+  void reportsOneRequestThatFindsNoServer(HaproxySettings.Mode protocol, String state)
+      throws Exception {
+    mode = protocol;
+    start("", UnaryOperator.identity());
+    if (state.equals("left")) {
+      update(List.of());
+    } else {
+      for (TestWebServer server : servers) {
+        set(server, "state " + state);
+      }
+    }
+    poll();
+    assertThat(problems()).as("without requests").isEmpty();
+    sendRejectedRequest();
+    poll();
+    poll();
+    assertThat(problems()).containsExactly(ProblemCode.REQUESTS_FAILING);
+    assertCounts(1, 1);
+
+    set(faulty, "state ready");
+    update(servers);
+    assertThat(requestsToFaulty(1)).isPositive();
+    assertThat(problems()).isEmpty();
+    assertCounts(1 + PER_SECOND, 1);
+  }
+
+  @Test
+  void countsRejectedRequestsOnceAcrossReloadsAndRestarts() throws Exception {
+    start("", UnaryOperator.identity());
+    for (int round = 1; round <= 2; round++) {
+      reload();
+      update(List.of());
+      sendRejectedRequest();
+      poll();
+      assertCounts(round, round);
+    }
+    updater = updater.at(dir.resolve("cfg"));
+    update(List.of());
+    poll();
+    assertThat(problems()).as("requests of unknown age").isEmpty();
+    sendRejectedRequest();
+    poll();
+    assertThat(problems()).containsExactly(ProblemCode.REQUESTS_FAILING);
+    assertThat(updater.traffic().get(0).isObserved(time.get())).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"200, 0", "500, 1"})
+  void countsARequestThatEndsAfterItsServerHasLeftRotation(int status, int failed)
+      throws Exception {
+    Future<String> running = startSticky(COOKIE);
+    update(servers.subList(1, 3));
+    poll();
+    poll();
+    faulty.respondWith(status);
+    faulty.release();
+    assertThat(running.get()).isEqualTo(faulty.host());
+    Awaitility.await()
+        .untilAsserted(
+            () -> {
+              poll();
+              assertCounts(3 * PER_SECOND + 1, failed);
+            });
+  }
+
+  private void sendRejectedRequest() throws IOException {
+    try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      client.setSoTimeout(60_000);
+      if (mode == HaproxySettings.Mode.HTTP) {
+        client.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+      }
+      assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII))
+          .matches("(?s)(HTTP/1.. 503.*)?");
+    }
+  }
+
+  private void reload() throws Exception {
     String process = RuntimeResponses.process(socket.send("show info"));
     assertThat(haproxy.reload()).isTrue();
     Awaitility.await()
         .until(
             () -> ProcessHandle.of(Long.parseLong(process.substring("Pid: ".length()))).isEmpty());
-    for (int i = 0; i < requests; i++) {
-      assertThat(TestWebServer.get(port, "/")).startsWith("127.");
-    }
-    poll();
+  }
+
+  /** Checks the metrics, without the requests of {@link #start}. */
+  private void assertCounts(int requests, long failed) {
     Map<String, Long> metrics = new HashMap<>();
     updater
         .traffic()
@@ -482,7 +574,7 @@ class EjectionIT {
             });
     assertThat(metrics)
         .containsEntry("serf_handler_haproxy_requests_total", 3L * PER_SECOND + requests)
-        .containsEntry("serf_handler_haproxy_requests_failed_total", 0L);
+        .containsEntry("serf_handler_haproxy_requests_failed_total", failed);
   }
 
   @Test
@@ -540,11 +632,14 @@ class EjectionIT {
     updater = (HaproxyUpdater) file.live().orElseThrow();
     update(servers);
     RequestMonitor monitor = new RequestMonitor(System.getLogger("test"));
-    List<Integer> problems = new ArrayList<>();
+    List<List<ProblemCode>> problems = new ArrayList<>();
     List<Integer> impaired = new ArrayList<>();
     List<Integer> failovers = new ArrayList<>();
     Reactions reactions = new Reactions(() -> 0, () -> {});
-    reactions.add("problems", Duration.ZERO, () -> problems.add(monitor.problems().size()));
+    reactions.add(
+        "problems",
+        Duration.ZERO,
+        () -> problems.add(monitor.problems().stream().map(Problem::code).toList()));
     reactions.add("impaired", Duration.ZERO, () -> impaired.add(monitor.impaired().size()));
     reactions.add(
         "failovers",
@@ -566,12 +661,14 @@ class EjectionIT {
                 int polls = failovers.size();
                 long unusedDelay = reactions.run();
                 time.addAndGet(Duration.ofSeconds(failovers.size() - polls).toNanos());
-                return problems.contains(1) && impaired.contains(1);
+                return problems.contains(List.of(ProblemCode.INSTANCE_OUTLIER))
+                    && impaired.contains(1);
               });
     } finally {
       monitor.stop();
     }
-    assertThat(problems).containsExactly(0, 1);
+    assertThat(problems.get(0)).isEmpty();
+    assertThat(problems).doesNotHaveDuplicates();
     assertThat(impaired).containsExactly(0, 1);
   }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.haproxy.ServerStatistics.Counter;
+import io.github.serfhandler.haproxy.traffic.RequestCounts;
 import io.github.serfhandler.haproxy.traffic.Sample;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Scanner;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +42,7 @@ class RequestCountingIT {
       List.of(new RequestCounter(/* isGrpc= */ false), new RequestCounter(/* isGrpc= */ false));
   private final List<Boolean> outcomes = new ArrayList<>();
   private final List<Sample> samples = new ArrayList<>();
+  private final UnservedCounter unserved = new UnservedCounter();
   private ScriptedWebServer server;
   private HaproxyProcess haproxy;
   private RuntimeSocket socket;
@@ -86,7 +89,7 @@ class RequestCountingIT {
           timeout client 5m
           timeout server 5m
           cookie SERVER insert
-          server a 127.0.0.1:%d cookie a
+          server a 127.0.0.1:%d cookie a %s
         %s
         """
             .formatted(
@@ -94,6 +97,7 @@ class RequestCountingIT {
                 port,
                 features.endsWith("refused retry") ? "50" : "1m", // Also the pause between retries.
                 isRefused ? FreePort.find() : server.port(),
+                features.contains("disabled") ? "disabled" : "",
                 options);
     Files.writeString(dir.resolve("cfg"), config);
     haproxy = HaproxyProcess.start(dir.resolve("cfg"), dir);
@@ -144,6 +148,12 @@ class RequestCountingIT {
           /close          | h2                              | false
           /reset          | h2                              | false
           /200/half/reset | h2                              | false
+          /200/body       | h2 disabled                     | false
+          /200/body       | disabled                        | false
+          /200/body       | tcp disabled                    | false
+          /413/body       | upload                          | true
+          /401/body       | upload                          | true
+          /200/half/close | upload                          | false
           /200/body       | tcp                             | true
           /200/body       | tcp refused retry               | false
           /200/body       | tcp refused retry redispatch    | true
@@ -180,6 +190,25 @@ class RequestCountingIT {
     assertThat(read().ended().succeeded()).isZero();
     finish(clients);
     assertAgreement();
+  }
+
+  @Test
+  void acceptsTheResetOfARejectedUploadInTheNextReading() throws Exception {
+    start("plain");
+    Socket client = startUpload("/413/body/pause/reset");
+    assertThat(read().ended().errors()).isZero();
+    server.resume.release();
+    finishUpload(client);
+    assertAgreement();
+  }
+
+  @Test
+  void doesNotExcuseABrokenBodyWithAnEarlierRejection() throws Exception {
+    start("plain");
+    for (String path : List.of("/404/body", "/200/half/reset")) {
+      request(path, "plain");
+      assertAgreement();
+    }
   }
 
   @Test
@@ -245,6 +274,10 @@ class RequestCountingIT {
   }
 
   private void request(String path, String features) throws Exception {
+    if (features.contains("upload") && !path.equals(GOOD)) {
+      finishUpload(startUpload(path));
+      return;
+    }
     if (!features.contains("h2")) {
       receive(send(path, features));
       return;
@@ -260,6 +293,32 @@ class RequestCountingIT {
         .skip(1)
         .forEach(line -> outcomes.add(false));
     outcomes.add(curl.waitFor() == 0);
+  }
+
+  /** Sends only the headers of an upload, and reads the response. */
+  private Socket startUpload(String path) throws IOException {
+    Socket client = new Socket(InetAddress.getLoopbackAddress(), port);
+    client.setSoTimeout(60_000);
+    String request = "POST " + path + " HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n";
+    client.getOutputStream().write(request.getBytes(US_ASCII));
+    outcomes.add(
+        new Scanner(client.getInputStream(), US_ASCII).findWithinHorizon("body", 0) != null);
+    return client;
+  }
+
+  /** Sends the body until HAProxy notices that the server has closed its connection. */
+  private void finishUpload(Socket client) throws IOException {
+    try (client) {
+      await(
+          () -> {
+            try {
+              client.getOutputStream().write('x');
+              return rows().get(0).open() == 0;
+            } catch (SocketException e) {
+              return true;
+            }
+          });
+    }
   }
 
   private Socket send(String path, String features) throws IOException {
@@ -301,7 +360,10 @@ class RequestCountingIT {
 
   /** Takes a reading of all servers, and returns the sample of the scripted one. */
   private Sample read() throws Exception {
+    ServerStatistics backend = ServerStatistics.parse(socket.send("show stat -1 2 -1")).get(0);
     List<ServerStatistics> rows = rows();
+    long rejected = unserved.next(backend, rows, /* startsAtZero= */ samples.isEmpty());
+    samples.add(new Sample(new RequestCounts(0, rejected, 0, 0), 0, 0));
     for (int i = 0; i < rows.size(); i++) {
       samples.add(counters.get(i).next(rows.get(i)));
     }

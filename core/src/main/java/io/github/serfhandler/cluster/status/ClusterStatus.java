@@ -79,6 +79,8 @@ public record ClusterStatus(
     answers.values().stream()
         .flatMap(status -> status.problems().stream())
         .filter(one -> one.code().isOfRequests() && one.since() > 0)
+        // This warning can begin with a repair, which must not become a suspect.
+        .filter(one -> one.code() != ProblemCode.ERROR_RATE_HIGH)
         .forEach(one -> failing.merge(one.about(), one.since(), Math::min));
     Map<SuspectQuery, List<String>> queries = new LinkedHashMap<>();
     failing.forEach(

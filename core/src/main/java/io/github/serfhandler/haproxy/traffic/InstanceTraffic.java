@@ -156,7 +156,7 @@ final class InstanceTraffic {
   /** Like {@link #observe}, but includes the requests from before a trial. */
   Observation observeAll(long now) {
     return new Observation(
-        seconds -> last(seconds, usableAt, now), waiting, instance.source().weight());
+        seconds -> history.last(seconds, usableAt, now), waiting, instance.source().weight());
   }
 
   /**
@@ -164,14 +164,17 @@ final class InstanceTraffic {
    * well.
    */
   FailureRate sinceFault(long now) {
-    return last(Objects.requireNonNull(evidence).seconds() * 2 / 3, usableAt, now).withUnanswered();
+    return history
+        .last(Objects.requireNonNull(evidence).seconds() * 2 / 3, usableAt, now)
+        .withUnanswered();
   }
 
   /** Returns an outlier's requests since just before it was detected, for at most a minute. */
   FailureRate sinceDetection(long now) {
     long seconds =
         (now - firstVerdictAt) / SECOND + Objects.requireNonNull(evidence).seconds() * 2L / 3;
-    return last((int) Math.min(OutlierDetector.LONGEST_WINDOW, seconds), usableAt, now)
+    return history
+        .last((int) Math.min(OutlierDetector.LONGEST_WINDOW, seconds), usableAt, now)
         .withUnanswered();
   }
 
@@ -181,12 +184,7 @@ final class InstanceTraffic {
   }
 
   RequestCounts last(int seconds, long now) {
-    return last(seconds, admittedAt, now);
-  }
-
-  private RequestCounts last(int seconds, long earliest, long now) {
-    // The half second keeps a sample in its window although samples are not exactly periodic.
-    return history.between(now - Math.min(now - earliest, seconds * SECOND - SECOND / 2), now);
+    return history.last(seconds, admittedAt, now);
   }
 
   boolean isOutlier() {

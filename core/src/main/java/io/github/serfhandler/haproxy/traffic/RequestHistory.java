@@ -56,6 +56,12 @@ final class RequestHistory {
     return until(end).minus(until(begin));
   }
 
+  /** Returns the requests of the most recent seconds that were added after {@code earliest}. */
+  RequestCounts last(int seconds, long earliest, long now) {
+    // The half second keeps a sample in its window although samples are not exactly periodic.
+    return between(now - Math.min(now - earliest, seconds * SECOND - SECOND / 2), now);
+  }
+
   private RequestCounts until(long time) {
     int index = lastIndex(time);
     return index < 0 ? expired : sums.get(index).counts;

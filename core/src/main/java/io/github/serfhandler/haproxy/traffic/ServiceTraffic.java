@@ -26,7 +26,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,15 +36,10 @@ import org.jspecify.annotations.Nullable;
  * peers leave rotation, outliers return as far as this limit requires. {@link EjectionGuard} undoes
  * an ejection that makes more requests fail.
  *
- * <p>The service as a whole is failing once more than half of its recent requests have failed, and
- * until that share falls below a third. Unanswered requests count as failed if no request has
- * succeeded for ten seconds.
+ * <p>{@link ClientResults} judges the service as a whole.
  */
 public final class ServiceTraffic {
-  private static final int MIN_FAILING_WINDOW = 6;
   private static final int MIN_FAILING_REQUESTS = 20;
-  private static final int MIN_FAILURES = 10;
-  private static final int MIN_SILENCE_SECONDS = 10;
 
   /** Clients begin to give up at this wait, which HAProxy does not notice before it responds. */
   private static final int LONG_QUEUE_SECONDS = 10;
@@ -65,9 +59,7 @@ public final class ServiceTraffic {
   private long overloadedAt;
   private long sampledAt;
   private boolean mayEject;
-  private boolean isUnanswered;
-  private FailureRate failing = FailureRate.NONE;
-  private FailureRate total = FailureRate.NONE;
+  private RequestCounts departed = RequestCounts.NONE;
 
   /**
    * Creates the state of a service without requests.
@@ -77,6 +69,11 @@ public final class ServiceTraffic {
   public ServiceTraffic(String service, Affinity affinity) {
     this.service = service;
     this.affinity = affinity;
+  }
+
+  /** Adds requests that have ended at a server out of rotation to the next {@link #record}. */
+  public synchronized void addDeparted(RequestCounts ended) {
+    departed = departed.plus(ended);
   }
 
   /**
@@ -96,20 +93,20 @@ public final class ServiceTraffic {
               instances.computeIfAbsent(instance, first -> new InstanceTraffic(first, now));
           one.instance = instance;
           one.record(sample, now);
-          total = total.plus(sample.ended().forClients());
         });
-    clients.history.add(
+    RequestCounts sent =
         select(one -> one.isUsable).stream()
             .map(one -> one.latest(now))
-            .reduce(new RequestCounts(0, unserved, 0, 0), RequestCounts::plus),
-        now);
+            .reduce(departed, RequestCounts::plus);
+    departed = RequestCounts.NONE;
+    clients.record(sent, unserved, /* hasInstance= */ !samples.isEmpty(), now);
     instances.values().removeIf(one -> now - one.seenAt > ABSENT_NANOS);
     sampledAt = now;
     List<InstanceTraffic> used = used();
     guard.check(used, sum(used, one -> one.observeAll(now)), now);
     findOutliers(now);
     chooseEjected();
-    judgeService(now);
+    findImpaired(now);
     judgeOverload(now);
     return suspects(now);
   }
@@ -291,36 +288,14 @@ public final class ServiceTraffic {
     return outliers;
   }
 
-  private void judgeService(long now) {
-    List<InstanceTraffic> used = used();
-    Observation all = sum(used, one -> one.observeAll(now));
-    int window =
-        OutlierDetector.WINDOWS.stream()
-            .filter(seconds -> seconds >= MIN_FAILING_WINDOW)
-            .filter(
-                seconds ->
-                    all.last().apply(seconds).withUnanswered().total() >= MIN_FAILING_REQUESTS)
-            .findFirst()
-            .orElse(LONGEST_WINDOW);
-    boolean hasStopped = hasStoppedResponding(all, Math.max(window, MIN_SILENCE_SECONDS), now);
-    isUnanswered = hasStopped && all.last().apply(window).unanswered() > 0;
-    Function<RequestCounts, FailureRate> failures =
-        hasStopped ? RequestCounts::withUnanswered : RequestCounts::forClients;
-    FailureRate rate = failures.apply(all.last().apply(window));
-    boolean isFailing =
-        failing.isEmpty()
-            ? rate.failed() >= MIN_FAILURES
-                && IntStream.range(0, 3)
-                    .allMatch(i -> failures.apply(all.third(window, i)).share() > 0.5)
-            : 3 * rate.failed() > rate.total();
-    boolean wasFailing = !failing.isEmpty();
-    failing = isFailing ? rate : FailureRate.NONE;
-    for (InstanceTraffic one : used) {
-      if (isFailing && failures.apply(one.last(window, now)).share() > 0.5) {
+  private void findImpaired(long now) {
+    int window = clients.window;
+    for (InstanceTraffic one : used()) {
+      FailureRate own = clients.failures(one.last(window, now));
+      if (!clients.failing.isEmpty() && own.share() > 0.5) {
         one.impairment.start(now);
-        if (failures.apply(one.last(window, now)).equals(rate)) {
-          tryIdlePeers(one, new Evidence(rate, FailureRate.NONE, window), now);
-          failing = one.isEjected && !wasFailing ? FailureRate.NONE : failing;
+        if (own.equals(clients.failing)) {
+          tryIdlePeers(one, new Evidence(own, FailureRate.NONE, window), now);
         }
       } else if (one.impairment.isActive(now)
           && 3 * one.last(window, now).completed().share() > 1) {
@@ -350,28 +325,6 @@ public final class ServiceTraffic {
     return mayEject ? select(one -> one.isUsable).size() / 2 : 0;
   }
 
-  /**
-   * There are no peers to compare with, so only prompt responses in the past rule out long polls.
-   */
-  private boolean hasStoppedResponding(Observation all, int seconds, long now) {
-    if (all.last().apply(seconds).succeeded() > 0) {
-      return false;
-    }
-    long end = now - seconds * SECOND;
-    // The short period excludes an earlier hang, and the long one covers a slow restart.
-    return !failing.isEmpty()
-        || wasPrompt(end - MIN_SILENCE_SECONDS * SECOND, end)
-        || wasPrompt(end - ABSENT_NANOS, end);
-  }
-
-  private boolean wasPrompt(long begin, long end) {
-    RequestCounts earlier =
-        instances.values().stream()
-            .map(one -> one.history.between(begin, end))
-            .reduce(RequestCounts.NONE, RequestCounts::plus);
-    return earlier.succeeded() >= MIN_FAILURES + 4 * earlier.unanswered();
-  }
-
   /** Returns the instances that must get no requests now. */
   public synchronized Set<Instance> ejected() {
     return select(one -> one.isEjected).stream()
@@ -392,7 +345,7 @@ public final class ServiceTraffic {
 
   /** Returns whether a verdict is in force, so that samples are needed even without requests. */
   public synchronized boolean hasVerdict() {
-    return !failing.isEmpty()
+    return clients.hasVerdict()
         || overload != null
         || !select(one -> one.isOutlier() || one.isHanging || one.hasLongQueue).isEmpty();
   }
@@ -419,8 +372,7 @@ public final class ServiceTraffic {
 
   /** Returns whether the service has had requests in the last minutes. */
   public synchronized boolean isObserved(long now) {
-    return instances.values().stream()
-        .anyMatch(one -> !one.history.between(now - ABSENT_NANOS, now).equals(RequestCounts.NONE));
+    return clients.isObserved(now);
   }
 
   /** Responds to the coordinator of an earlier release; see {@link RequestQuery}. */
@@ -435,24 +387,18 @@ public final class ServiceTraffic {
     return RequestReport.of(
         service,
         instances.values(),
-        failing.isEmpty() ? RequestCounts::completed : RequestCounts::withUnanswered,
+        clients.failing.isEmpty() ? RequestCounts::completed : RequestCounts::withUnanswered,
         query,
         now);
   }
 
   /**
    * Returns at most one problem each for outliers, long queues, an overload and a failing service.
+   * A high error rate is reported only if none of these explains it.
    */
   public synchronized List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(0);
-    if (!failing.isEmpty()) {
-      problems.add(
-          // Alerts may match this text in the label of a metric.
-          Problem.critical(ProblemCode.REQUESTS_FAILING, "most requests to " + service + " fail")
-              .because("HAProxy saw " + failing + " " + verb(isUnanswered))
-              .fix("see the application's log, and check the services that it depends on")
-              .naming(service));
-    }
+    clients.critical(service).ifPresent(problems::add);
     List<InstanceTraffic> outliers = outliers();
     outliers.removeIf(one -> one.isSpared);
     if (overload != null) {
@@ -478,7 +424,7 @@ public final class ServiceTraffic {
               .at(names(slow))
               .naming(service));
     }
-    return problems;
+    return problems.isEmpty() ? clients.warning(service).stream().toList() : problems;
   }
 
   /** Returns whether successful requests show that a problem of an earlier process has ended. */
@@ -486,10 +432,12 @@ public final class ServiceTraffic {
     if (!saved.about().equals(service)) {
       return false;
     }
-    List<InstanceTraffic> named =
-        select(one -> saved.instances().isEmpty() || saved.instances().contains(name(one)));
-    FailureRate rate =
-        sum(named, one -> one.observeAll(now)).last().apply(LONGEST_WINDOW).withUnanswered();
+    List<InstanceTraffic> named = select(one -> saved.instances().contains(name(one)));
+    RequestCounts counts =
+        saved.instances().isEmpty()
+            ? clients.history.between(now - LONGEST_WINDOW * SECOND, now)
+            : sum(named, one -> one.observeAll(now)).last().apply(LONGEST_WINDOW);
+    FailureRate rate = counts.withUnanswered();
     return rate.failed() == 0 && rate.total() >= MIN_FAILING_REQUESTS;
   }
 
@@ -503,7 +451,7 @@ public final class ServiceTraffic {
             "HAProxy saw %s %s at %s:%d, and %s at its peers (%s)"
                 .formatted(
                     evidence.own(),
-                    verb(worst.wasUnanswered),
+                    ClientResults.verb(worst.wasUnanswered),
                     worst.instance.node(),
                     worst.instance.port(),
                     evidence.peers().isEmpty() ? "no requests yet" : evidence.peers(),
@@ -511,10 +459,6 @@ public final class ServiceTraffic {
         .fix("see the application's log on " + nodes)
         .at(names(outliers))
         .naming(service);
-  }
-
-  private static String verb(boolean isUnanswered) {
-    return isUnanswered ? "fail or wait for a response" : "fail";
   }
 
   private String action(List<InstanceTraffic> outliers) {
@@ -542,13 +486,13 @@ public final class ServiceTraffic {
     String[] labels = {"product", names[0], "service", names[1], "file", file};
     sink.counter(
         "serf_handler_haproxy_requests_total",
-        "Requests that HAProxy has sent to the instances of a service.",
-        total.total(),
+        "Requests that clients have sent to a service through HAProxy.",
+        clients.total.total(),
         labels);
     sink.counter(
         "serf_handler_haproxy_requests_failed_total",
-        "Requests that have failed at the instances of a service.",
-        total.failed(),
+        "Requests to a service that have failed, or have found no instance.",
+        clients.total.failed(),
         labels);
     sink.gauge(
         "serf_handler_haproxy_outliers",

@@ -254,6 +254,7 @@ class SuspectChangesTest {
     "INSTANCE_OUTLIER,true,1",
     "REQUESTS_FAILING,true,1",
     "REQUESTS_FAILING,false,0",
+    "ERROR_RATE_HIGH,true,0",
     "CHECK_WARNING,true,0"
   })
   void queriesOnlyIfRequestsFailOnNodesWithChanges(

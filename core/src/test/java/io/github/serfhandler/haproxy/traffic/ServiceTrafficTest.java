@@ -99,7 +99,7 @@ class ServiceTrafficTest {
     assertThat(balancer.everEjected).isEmpty();
     balancer.errors = instance -> 0;
     balancer.run(15);
-    assertThat(balancer.problems()).isEmpty();
+    assertThat(balancer.problems()).containsExactly(ProblemCode.ERROR_RATE_HIGH);
   }
 
   @ParameterizedTest
@@ -112,9 +112,10 @@ class ServiceTrafficTest {
     assertThat(balancer.traffic.impaired(balancer.now)).hasSize(instances);
     balancer.errors = instance -> 0;
     balancer.run(10);
-    assertThat(balancer.problems()).isEmpty();
+    assertThat(balancer.problems()).containsExactly(ProblemCode.ERROR_RATE_HIGH);
     assertThat(balancer.everEjected).isEmpty();
     balancer.run(60);
+    assertThat(balancer.problems()).isEmpty();
     assertThat(balancer.traffic.impaired(balancer.now)).isEmpty();
   }
 
