@@ -133,7 +133,7 @@ public final class NodeEffects {
     private final String key;
     private final Baseline baseline;
     private final HealthGate gate;
-    private boolean isDone;
+    private boolean isDone; private boolean isUndone;
     private boolean isUsed;
     private boolean wasRead;
 
@@ -154,7 +154,7 @@ public final class NodeEffects {
      * Records that the change was rolled back. Whatever it broke still counts as a failure until it
      * recovers, because it is out of rotation until then.
      */
-    void undone() {
+    void undone() { isUndone = true;
       isDone = false;
       gate.rolledBack();
     }
@@ -192,7 +192,8 @@ public final class NodeEffects {
       // File progress only matters until the change is done. Later, the same files may be updated
       // for other changes in the cluster.
       Progress progress = isDone ? Progress.DONE : files.progress(key);
-      return progress.isDone() || progress.hasFailed()
+      // After the rollback of a first version, files wait for a key that does not exist.
+return progress.isDone() || (isUndone ? progress.isStuck() : progress.hasFailed())
           ? Optional.empty()
           : Optional.of(progress.reason());
     }
@@ -220,8 +221,8 @@ public final class NodeEffects {
       }
       HealthGate.Result result = gate.result(isUsed || wasRead);
       if (result.reason().isEmpty()) {
-        return new Observation(
-            Effects.WORK, unverifiableService(name -> !baseline.instances().containsKey(name)));
+        String doubt = unverifiableService(name -> !baseline.instances().containsKey(name));
+return new Observation(Effects.WORK, progress.hasFailed() ? progress.reason() : doubt);
       }
       return new Observation(
           result.isFailure() ? Effects.FAILED : Effects.PENDING,

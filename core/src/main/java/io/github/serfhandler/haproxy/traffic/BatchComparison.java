@@ -45,7 +45,9 @@ import java.util.stream.IntStream;
 final class BatchComparison {
   private static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60, 120);
 
-  // How many seconds an effect must last to be certain.
+  private static final int BYPASS_SAMPLES = 1;
+
+// How many seconds an effect must last to be certain.
   private static final int LARGE_RISE_SECONDS = 3;
   private static final int SMALL_RISE_SECONDS = 9;
   private static final int UNCOMPARED_SECONDS = 15;
@@ -232,7 +234,22 @@ final class BatchComparison {
     return !isBatchUsed && !last(outsideBatch(), seconds).withUnanswered().isEmpty();
   }
 
-  /** Returns the worst regression of each kind. */
+  /**
+ * Moves some sticky clients if one version has lost all of its own, and nothing else would give it requests. The next batch would move those of the last unchanged node anyway, but too late.
+ *
+ * @param hasControl whether a node has rolled back for comparison
+ */
+void shareClients(boolean hasControl) {
+if (updated.isEmpty() || age(current) < 0) { return; }
+Group first = updated.firstEntry().getValue();
+if (hasControl) {
+if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) { first.instances.get(0).bypasses = BYPASS_SAMPLES; }
+} else if (served.equals(RequestCounts.NONE) && !first.latest.equals(RequestCounts.NONE) && unchanged.instances.stream().filter(one -> one.isUsable).map(InstanceTraffic::alias).distinct().count() == 1) {
+unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
+}
+}
+
+/** Returns the worst regression of each kind. */
   List<Regression> regressions() {
     if (isNoLoss()) {
       return List.of();

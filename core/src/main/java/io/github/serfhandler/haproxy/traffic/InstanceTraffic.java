@@ -45,6 +45,11 @@ final class InstanceTraffic {
 
   boolean isEjected;
 
+/** For how many more samples a rolling update wants the sticky clients to go elsewhere. */
+int bypasses;
+
+boolean isBypassed;
+
   /** Whether the instance is an outlier that stays in rotation because the service backs off. */
   boolean isSpared;
 
@@ -89,7 +94,7 @@ final class InstanceTraffic {
     quietSince = now;
   }
 
-  void record(Sample sample, long now) {
+  void record(Sample sample, long now) { isBypassed = bypasses > 0; bypasses = Math.max(0, bypasses - 1);
     if (!isUsable) {
       isUsable = true;
       usableAt = now - 1;
@@ -125,7 +130,7 @@ final class InstanceTraffic {
     if (isOutlier()) {
       interrupted = new Period(firstVerdictAt, seenAt + SECOND);
     }
-    isUsable = false;
+    isUsable = false; isBypassed = false; bypasses = 0;
     isHanging = false;
     hasLongQueue = false;
     clear();

@@ -200,7 +200,9 @@ public final class ServiceTraffic {
   /** Ejects the worst outliers. One that is on trial keeps its place. */
   private void chooseEjected() {
     List<InstanceTraffic> outliers = outliers();
-    if (outliers.isEmpty()) {
+    if (!mayEject || affinity != Affinity.COOKIE || !outliers.isEmpty() || used().stream().allMatch(one -> one.isBypassed)) {
+instances.values().forEach(one -> one.isBypassed = false); }
+if (outliers.isEmpty()) {
       return;
     }
     int room = room();
@@ -327,7 +329,7 @@ public final class ServiceTraffic {
 
   /** Returns the instances that must get no requests now. */
   public synchronized Set<Instance> ejected() {
-    return select(one -> one.isEjected).stream()
+    return select(one -> one.isEjected || one.isBypassed).stream()
         .map(one -> one.instance)
         .collect(Collectors.toSet());
   }
@@ -347,7 +349,7 @@ public final class ServiceTraffic {
   public synchronized boolean hasVerdict() {
     return clients.hasVerdict()
         || overload != null
-        || !select(one -> one.isOutlier() || one.isHanging || one.hasLongQueue).isEmpty();
+        || !select(one -> one.isOutlier() || one.isHanging || one.hasLongQueue || one.isBypassed).isEmpty();
   }
 
   /** Returns whether a trial has just begun, so that frequent samples would limit its damage. */

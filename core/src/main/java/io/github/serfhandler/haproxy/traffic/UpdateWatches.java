@@ -112,7 +112,8 @@ public final class UpdateWatches {
                       baseline,
                       query,
                       now);
-              comparison.report().ifPresent(reports::add);
+              if (query.times().phase() != Phase.ROLLED_BACK) { comparison.shareClients(!query.control().isEmpty()); }
+comparison.report().ifPresent(reports::add);
               if (comparison.isBatchIdle()) {
                 // Only the coordinator knows whether the batch runs an instance that was never
                 // used.

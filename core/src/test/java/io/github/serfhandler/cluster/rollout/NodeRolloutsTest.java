@@ -835,8 +835,7 @@ class NodeRolloutsTest {
             "a",
             Duration.ofMinutes(1),
             0,
-            0,
-            List.of("shop/web"));
+            0, List.of("shop/web"), false);
     byte[] unused = node.answer(query.payload(Optional.empty()), "web1");
     report(HealthStatus.CRITICAL);
     node.close();
