@@ -5,10 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.github.serfhandler.cluster.rollout.Scenario.Disturbance;
 import io.github.serfhandler.cluster.rollout.Scenario.Fault;
+import io.github.serfhandler.cluster.rollout.Scenario.Period;
 import io.github.serfhandler.cluster.rollout.Scenario.Reading;
 import io.github.serfhandler.cluster.rollout.Scenario.Registration;
 import io.github.serfhandler.cluster.rollout.ScenarioRun.Result;
-import java.nio.file.Path;
+import io.github.serfhandler.haproxy.traffic.SimulatedCapacity.Excess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -16,12 +17,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,26 +31,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RolloutScenarioTest {
   private static final int DEFAULT_SEEDS = 300;
 
-  /** The seeds that miss a goal for a reason in docs/reliability.md. They are still printed. */
-  private static final Set<Long> KNOWN_MISSES = Set.of(157L, 272L, 361L, 476L, 595L, 962L);
+  private record KnownMiss(long seed, Goal goal) {}
 
-  private static final Logger HEALTH_LOG = Logger.getLogger("io.github.serfhandler.health");
+  /** The misses with a reason in docs/reliability.md. One that meets its goal fails the test. */
+  private static final Set<KnownMiss> KNOWN_MISSES = Set.of();
 
-  @TempDir Path folder;
+  private static final Logger LOG = Logger.getLogger("io.github.serfhandler");
+
+  private static final Consumer<String> TRACE =
+      System.getProperty("simulation.seed") == null ? line -> {} : System.out::println;
+
   private final Scenario scenario = new Scenario();
 
   @BeforeAll
-  static void silenceChecks() {
-    HEALTH_LOG.setLevel(Level.OFF);
+  static void silenceLog() {
+    LOG.setLevel(Level.OFF);
   }
 
   @AfterAll
   static void restoreLog() {
-    HEALTH_LOG.setLevel(null);
+    LOG.setLevel(null);
   }
 
   private Result run() {
-    Result result = ScenarioRun.of(scenario, folder, line -> {});
+    Result result = ScenarioRun.of(scenario, TRACE);
     System.out.println(result);
     return result;
   }
@@ -72,6 +76,101 @@ class RolloutScenarioTest {
     assertThat(run()).matches(it -> it.isPublished() && it.outage().isEmpty());
   }
 
+  /** Puts the instances behind a load balancer on its own node, with 30 requests a second. */
+  private void behindBalancer(int instances) {
+    scenario.nodes = instances;
+    scenario.hasSeparateBalancers = true;
+    scenario.rate = 30.0 / instances;
+  }
+
+  @Test
+  void publishesAFixForATotalOutageAlthoughItsCanaryIsOverloaded() {
+    behindBalancer(2);
+    scenario.outageSeconds = 14;
+    scenario.oldStarts = false;
+    scenario.capacity = 20;
+    scenario.excess = Excess.SHORT_QUEUE;
+    scenario.timeout = 20;
+
+    assertThat(run()).matches(Result::isPublished);
+  }
+
+  @Tag("slow")
+  @Test
+  void rollsBackAValueWhoseCanaryHasLostItsStickyClients() {
+    behindBalancer(2);
+    scenario.clients = 20;
+    scenario.start = 2;
+    scenario.cookieSeconds = Scenario.FOR_EVER;
+    scenario.reading = Reading.RELOAD_WITH_DRAIN;
+    scenario.fault = Fault.ALL_ERRORS;
+
+    assertThat(repeat(12)).filteredOn(Result::isPublished).isEmpty();
+  }
+
+  @Test
+  void stopsAValueWhoseCanariesLeaveTheCluster() {
+    behindBalancer(3);
+    scenario.rate = 0;
+    scenario.fault = Fault.NO_START;
+    scenario.leavesWhenStopped = true;
+    scenario.timeout = 25;
+
+    assertThat(run()).matches(it -> !it.isPublished() && it.running() > 0);
+  }
+
+  @Test
+  void stopsARedirectLoopAtTheCanary() {
+    behindBalancer(2);
+    scenario.fault = Fault.REDIRECT_LOOP;
+
+    assertThat(run()).matches(it -> !it.isPublished() && it.harmedBatches() == 1);
+  }
+
+  @Test
+  void publishesAlthoughAJobEndsOnANodeThatDoesNotUseTheKey() {
+    behindBalancer(2);
+    scenario.hasEndingJob = true;
+    scenario.timeout = 15;
+
+    assertThat(run()).matches(Result::isPublished);
+  }
+
+  @Test
+  void publishesACommitAlthoughADependencyFailsAllChecksForAWhile() {
+    scenario.nodes = 2;
+    scenario.rate = 0;
+    scenario.isFromSource = true;
+    scenario.dependencyFailure = new Period(1, 5, 12);
+    scenario.checksUseDependency = true;
+
+    assertThat(run()).matches(Result::isPublished);
+  }
+
+  @Test
+  void holdsTheCanaryUntilTheLoadBalancerHasReported() {
+    behindBalancer(3);
+    scenario.fault = Fault.ALL_ERRORS;
+    scenario.rate = 200;
+    scenario.faultDelay = 11;
+    scenario.lostReports = new Period(1, 12, 7);
+
+    assertThat(run()).matches(it -> !it.isPublished() && it.harmedBatches() == 1);
+  }
+
+  @Test
+  void aRollbackWaitsForEachRestartWhileMostRequestsSucceed() {
+    behindBalancer(3);
+    scenario.reading = Reading.RELOAD_WITH_DRAIN;
+    scenario.start = 20;
+    scenario.fault = Fault.FEW_ERRORS;
+    scenario.fewErrors = 0.2;
+    scenario.faultDelay = 60;
+
+    assertThat(run())
+        .matches(it -> !it.isPublished() && it.outage().isEmpty() && it.running() == 3);
+  }
+
   @Tag("long")
   @ParameterizedTest
   @CsvSource({"100, false", "100, true", "1000, true"})
@@ -85,24 +184,31 @@ class RolloutScenarioTest {
     assertThat(run().failure()).contains("HAProxy");
   }
 
-  /** The last column is the simulated time of a gate that waits only for the soak time. */
+  /** The last column is the limit for the mean number of simulated seconds. */
   @Tag("long")
   @ParameterizedTest
-  @CsvSource({"3, 0, 43", "3, 10, 43", "3, 100, 43", "20, 0, 92", "20, 10, 93", "20, 100, 93"})
-  void addsAtMostAFifthToTheUpdateOfAQuickApplication(int nodes, double totalRate, int seconds) {
+  @CsvSource({
+    "3, 0, 43.5",
+    "3, 10, 50.4",
+    "3, 100, 49.4",
+    "20, 0, 95.2",
+    "20, 10, 112.8",
+    "20, 100, 110.5"
+  })
+  void doesNotDelayAnUndisturbedUpdate(int nodes, double totalRate, double seconds) {
     scenario.nodes = nodes;
     scenario.rate = totalRate / nodes;
     List<Result> all = repeat(10);
     double mean = all.stream().mapToLong(Result::seconds).average().orElseThrow();
     System.out.printf("%d nodes, %s requests a second: %s s%n", nodes, totalRate, mean);
     assertThat(all).allMatch(it -> it.isPublished() && it.outage().isEmpty());
-    assertThat(mean).isLessThanOrEqualTo(1.2 * seconds);
+    assertThat(mean).isLessThanOrEqualTo(seconds);
   }
 
   private List<Result> repeat(int seeds) {
     List<Result> all = new ArrayList<>();
     for (scenario.seed = 1; scenario.seed <= seeds; scenario.seed++) {
-      all.add(ScenarioRun.of(scenario, folder, line -> {}));
+      all.add(ScenarioRun.of(scenario, TRACE));
     }
     return all;
   }
@@ -167,14 +273,13 @@ class RolloutScenarioTest {
   @Tag("slow")
   void aSeedAlwaysGivesTheSameTrace() {
     assertThat(trace(1)).isEqualTo(trace(1)).isNotEqualTo(trace(2));
-    assertThat(folder).isEmptyDirectory();
   }
 
   private List<String> trace(long seed) {
     Scenario disturbed = Scenario.of(seed);
     disturbed.disturbances.addAll(List.of(Disturbance.values()));
     List<String> lines = new ArrayList<>();
-    lines.add(ScenarioRun.of(disturbed, folder, lines::add).toString());
+    lines.add(ScenarioRun.of(disturbed, lines::add).toString());
     return lines;
   }
 
@@ -182,53 +287,59 @@ class RolloutScenarioTest {
   @Test
   void randomScenariosMeetTheGoals() {
     Long only = Long.getLong("simulation.seed");
-    LongStream seeds =
-        only == null
-            ? LongStream.rangeClosed(1, Long.getLong("simulation.seeds", DEFAULT_SEEDS))
-            : LongStream.of(only);
-    Consumer<String> trace = only == null ? line -> {} : System.out::println;
-    List<Result> all =
-        seeds.mapToObj(seed -> ScenarioRun.of(Scenario.of(seed), folder, trace)).toList();
-    all.forEach(result -> trace.accept(result.toString()));
-
-    List<Result> correct = select(all, it -> it.scenario().fault == Fault.NONE);
-    List<Result> faulty =
-        select(
-            all, it -> it.scenario().fault != Fault.NONE && !it.scenario().isHiddenByLongPolls());
-    List<Result> hidden = select(all, it -> it.scenario().isHiddenByLongPolls() && it.hasShown());
-    System.out.printf(
-        "a delay beside long polls is not published: %d of %d%n",
-        select(hidden, it -> !it.isPublished()).size(), hidden.size());
-    List<Result> early = select(faulty, it -> !it.scenario().isLate());
-    List<Result> late = select(faulty, it -> it.scenario().isLate() && it.hasShown());
-    List<Result> withTraffic = select(early, it -> it.scenario().rate > 0);
+    long first = only == null ? Long.getLong("simulation.first", 1) : only;
+    long count = only == null ? Long.getLong("simulation.seeds", DEFAULT_SEEDS) : 1;
+    List<Judgement> all = new ArrayList<>();
+    List<AssertionError> errors = new ArrayList<>();
+    for (long seed = first; seed < first + count; seed++) {
+      Scenario random = Scenario.of(seed);
+      // Only the command can trace what the coordinator is waiting for.
+      random.isFromSource &= !Boolean.getBoolean("simulation.command");
+      try {
+        all.add(Judgement.of(ScenarioRun.of(random, TRACE)));
+      } catch (AssertionError e) {
+        if (only != null) {
+          throw e;
+        }
+        errors.add(e);
+      }
+    }
+    all.forEach(one -> TRACE.accept(one.toString()));
+    print("ended with an exception", errors);
+    print(
+        "worse, but published before any client met the fault",
+        select(all, it -> it.endsWorse() && it.isPublishedUnmet()));
+    print(
+        "slow beside long polls, and published",
+        select(all, it -> it.scenario().isHiddenByLongPolls() && it.isPublished()));
     assertAll(
-        () -> goal("a correct value is published", 100, correct, Result::isPublished),
-        () -> goal("a correct value causes no outage", 100, correct, it -> it.outage().isEmpty()),
-        () -> goal("an early fault is not published", 100, early, it -> !it.isPublished()),
-        () ->
-            goal(
-                "an early fault stops at the canary",
-                99,
-                withTraffic,
-                it -> !it.isPublished() && it.harmedBatches() <= 1),
-        () -> goal("a late fault is not published", 100, late, it -> !it.isPublished()));
+        () -> assertThat(errors).isEmpty(),
+        () -> assertAll(Stream.of(Goal.values()).map(goal -> () -> check(goal, all))));
   }
 
-  private static List<Result> select(List<Result> results, Predicate<Result> filter) {
+  private static <T> List<T> select(List<T> results, Predicate<T> filter) {
     return results.stream().filter(filter).toList();
   }
 
-  private static void goal(
-      String name, int percent, List<Result> results, Predicate<Result> isMet) {
-    List<Result> misses = select(results, isMet.negate());
-    System.out.printf("%s: %d of %d%n", name, results.size() - misses.size(), results.size());
-    misses.forEach(miss -> System.out.println("  " + miss));
-    assertThat(
-            misses.stream()
-                .map(miss -> miss.scenario().seed)
-                .filter(seed -> !KNOWN_MISSES.contains(seed)))
-        .as("the seeds that miss the goal '%s'; trace one with -Dsimulation.seed=N", name)
-        .hasSizeLessThanOrEqualTo(results.size() * (100 - percent) / 100);
+  private static void print(String title, List<?> results) {
+    System.out.println(title + ": " + results.size());
+    results.forEach(one -> System.out.println("  " + one));
+  }
+
+  private static void check(Goal goal, List<Judgement> all) {
+    List<Judgement> relevant = select(all, goal::appliesTo);
+    List<Judgement> misses = select(relevant, it -> !goal.isMetBy(it));
+    print("%s, misses among %d".formatted(goal, relevant.size()), misses);
+    Predicate<Long> isKnown = seed -> KNOWN_MISSES.contains(new KnownMiss(seed, goal));
+    assertThat(select(seeds(all), isKnown))
+        .as("the known misses of %s; remove those that now meet it", goal)
+        .isSubsetOf(seeds(misses));
+    assertThat(select(seeds(misses), isKnown.negate()))
+        .as("the seeds that miss %s; trace one with -Dsimulation.seed=N", goal)
+        .hasSizeLessThanOrEqualTo(relevant.size() * (100 - goal.percent) / 100);
+  }
+
+  private static List<Long> seeds(List<Judgement> some) {
+    return some.stream().map(one -> one.scenario().seed).toList();
   }
 }

@@ -1,55 +1,26 @@
 package io.github.serfhandler.cluster.rollout;
 
-import static io.github.serfhandler.cluster.rollout.SimulatedRollout.KEY;
 import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.catalog.Instance;
-import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.cluster.rollout.Scenario.Disturbance;
 import io.github.serfhandler.cluster.rollout.Scenario.Fault;
-import io.github.serfhandler.config.Update;
+import io.github.serfhandler.cluster.rollout.Scenario.Period;
 import io.github.serfhandler.config.antientropy.Gossip;
-import io.github.serfhandler.config.publish.Publisher;
-import io.github.serfhandler.discovery.SimulatedDiscovery;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
-import io.github.serfhandler.json.JsonObject;
-import java.net.InetSocketAddress;
-import java.nio.file.Path;
+import io.github.serfhandler.service.definition.LocalService;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a {@link Scenario} in a {@link SimulatedRollout}, and records what the clients experience.
- * The first nodes also run the load balancers. Services are announced in tags, and consumers
- * confirm all reachability.
- */
+/** Runs the update of a {@link Scenario} with its disturbances, and records what clients get. */
 final class ScenarioRun {
-  static final String CALLED = "service0";
-  private static final String CALLER = "service1";
-  private static final long BEGIN = 90 * SECOND;
-  private static final long LIMIT = 7200 * SECOND;
-
-  /** How long HAProxy's retries bridge the lack of an instance. */
-  private static final int RETRY_SECONDS = 3;
-
-  /** The number of harmed requests at which a fault of requests has shown. */
-  private static final int NOTICEABLE = 10;
+  private static final long BEGIN = Scenario.BEGIN * SECOND;
+  private static final String JOB = "backup";
 
   /** The time for a check or a sample, and for the query that carries its result. */
   private static final long NOTICE = 5 * SECOND;
@@ -58,275 +29,245 @@ final class ScenarioRun {
    * The outcome of a run.
    *
    * @param failure why the value was not published; empty if it was
-   * @param hasShown whether the fault showed before the last batch ended
+   * @param harmedRequests the requests that the value harmed in time for the update to notice
+   * @param hasStoppedProcess whether it stopped a process in time for the update to notice
    * @param harmedBatches the number of batches with a process that the value harms
-   * @param outage the first time that a service on several nodes had no instance; empty if never
+   * @param running the number of processes that were running when the update ended
+   * @param outage see {@link ServiceClients#outage}
+   * @param falseGreen see {@link ServiceClients#falseGreen}
    */
   record Result(
       Scenario scenario,
       String failure,
       long seconds,
-      boolean hasShown,
+      int attempts,
+      long harmedRequests,
+      boolean hasStoppedProcess,
       long harmedBatches,
+      long running,
       String outage,
+      boolean hadBadMinute,
+      String falseGreen,
       long requests,
-      long failed,
-      long ejected) {
+      long served) {
     boolean isPublished() {
       return failure.isEmpty();
     }
 
     @Override
     public String toString() {
-      return "%s => %s after %d s; %d batches harmed, %d nodes ejected, %d of %d requests failed; %s"
+      return "%s => %s after %d s in attempt %d; %d batches and %d requests harmed, %d of %d served, %d running; %s %s"
           .formatted(
               scenario,
               isPublished() ? "published" : failure,
               seconds,
+              attempts,
               harmedBatches,
-              ejected,
-              failed,
+              harmedRequests,
+              served,
               requests,
-              outage.isEmpty() ? "no outage" : outage);
+              running,
+              outage.isEmpty() ? "no outage" : outage,
+              falseGreen);
     }
   }
-
-  private record Proxy(SimulatedDiscovery discovery, Map<String, SimulatedBalancer> backends) {}
 
   private final Scenario scenario;
+  private final ServingCluster world;
   private final SimulatedRollout cluster;
-  private final SimulatedHost host;
-  private final List<ServingNode> nodes = new ArrayList<>();
-  private final Map<String, ServingNode> byName = new HashMap<>();
-  private final Map<String, List<SimulatedProcess>> services = new TreeMap<>();
-  private final List<Proxy> proxies = new ArrayList<>();
-  private Catalog catalog = Catalog.EMPTY;
-  private double sharedErrors;
-  private double callerErrors;
-  private double harmed;
-  private long shownAt = LIMIT;
-  private String outage = "";
-  private boolean isCoordinatorKilled;
+  private final SimulatedPublisher publisher;
 
-  /** Runs a scenario. The folder stays empty. */
-  static Result of(Scenario scenario, Path folder, Consumer<String> trace) {
-    ScenarioRun run = new ScenarioRun(scenario, folder, trace);
-    try {
-      return run.update();
-    } catch (InterruptedException | RuntimeException | AssertionError e) {
+  /** Separate from the gossip's, so that a change of the messages keeps the disturbances. */
+  private final SplittableRandom random;
+
+  static Result of(Scenario scenario, Consumer<String> trace) {
+    try (ServingCluster world = new ServingCluster(scenario, scenario.peaks)) {
+      world.cluster.trace =
+          line -> trace.accept((world.cluster.now - BEGIN) / 1_000_000 + " ms: " + line);
+      return new ScenarioRun(world).update();
+    } catch (IOException | InterruptedException | RuntimeException | AssertionError e) {
       throw new AssertionError(scenario + " => " + e, e);
-    } finally {
-      run.nodes.forEach(ServingNode::close);
     }
   }
 
-  private ScenarioRun(Scenario scenario, Path folder, Consumer<String> trace) {
-    this.scenario = scenario;
-    cluster = new SimulatedRollout(0, scenario.services, scenario.seed);
-    cluster.trace = line -> trace.accept((cluster.now - BEGIN) / 1_000_000 + " ms: " + line);
-    for (int i = 0; i < scenario.nodes; i++) {
-      ServingNode node = new ServingNode(i, scenario, cluster, folder);
-      cluster.add(node);
-      nodes.add(node);
-      byName.put(node.name, node);
-      node.processes.forEach(
-          one -> services.computeIfAbsent(one.service, first -> new ArrayList<>()).add(one));
-    }
-    host = new SimulatedHost(nodes.get(0).name, cluster);
-    host.usesGossip = true;
-    ZonePreference zones =
-        scenario.zones > 1
-            ? new ZonePreference(Set.of(ZonePreference.ALL), 1)
-            : ZonePreference.NONE;
-    for (ServingNode node : nodes.subList(0, scenario.balancers)) {
-      Map<String, SimulatedBalancer> backends = new TreeMap<>();
-      services.keySet().forEach(service -> backends.put(service, backend(service)));
-      node.backends.addAll(backends.values());
-      proxies.add(
-          new Proxy(
-              new SimulatedDiscovery(node.name, zones, folder, cluster.clock, () -> cluster.now),
-              backends));
+  /**
+   * Returns the percentage of the requests that are served if all nodes have had a value for a long
+   * time, and nothing disturbs them. Both values get the same requests.
+   */
+  static double steadyShare(Scenario scenario, boolean isNew) {
+    try (ServingCluster twin = new ServingCluster(scenario, List.of())) {
+      twin.cluster.runTo(3 * SECOND);
+      twin.settle(isNew);
+      twin.cluster.runTo(13 * SECOND);
+      long sent = twin.sent();
+      long served = twin.served();
+      twin.cluster.runTo(25 * SECOND);
+      boolean unused =
+          twin.cluster.runUntil(() -> twin.sent() - sent >= 1000, Duration.ofMinutes(2));
+      return 100.0 * (twin.served() - served) / (twin.sent() - sent);
+    } catch (IOException | RuntimeException e) {
+      throw new AssertionError(scenario + " => " + e, e);
     }
   }
 
-  private SimulatedBalancer backend(String service) {
-    SimulatedBalancer backend = new SimulatedBalancer("shop/" + service, cluster.random.split());
-    backend.rate =
-        scenario.rate * Objects.requireNonNull(services.get(service)).size() / scenario.balancers;
-    backend.isPoisson = true;
-    backend.accepts = i -> process(backend.instance(i)) != null;
-    IntFunction<SimulatedProcess> process =
-        i -> Objects.requireNonNull(process(backend.instance(i)));
-    backend.errors = i -> errors(process.apply(i));
-    backend.rejections =
-        i -> process.apply(i).fault == Fault.UNAUTHORIZED ? 1 : scenario.rejections;
-    backend.hangs = i -> process.apply(i).fault == Fault.HALF_HANG ? 0.5 : 0;
-    backend.delays = i -> scenario.longPolls;
-    backend.latency = i -> process.apply(i).latency();
-    return backend;
+  private ScenarioRun(ServingCluster world) {
+    this.world = world;
+    scenario = world.scenario;
+    cluster = world.cluster;
+    publisher = new SimulatedPublisher(world);
+    random = cluster.random.split();
   }
 
-  private @Nullable SimulatedProcess process(Instance instance) {
-    return Objects.requireNonNull(byName.get(instance.node())).at(instance.port());
+  private Result update() throws InterruptedException {
+    prepare();
+    cluster.runTo(BEGIN);
+    long sent = world.sent();
+    long served = world.served();
+    publisher.run();
+    long end = cluster.now;
+    long running =
+        world.nodes.stream()
+            .flatMap(node -> node.processes.stream())
+            .filter(one -> one.isUp)
+            .count();
+    cluster.runTo(end + 15 * SECOND); // Nodes that were skipped restart now.
+    return new Result(
+        scenario,
+        publisher.failure,
+        (end - BEGIN) / SECOND,
+        publisher.attempts,
+        world.harmedUntil(end - NOTICE),
+        world.firstStop <= end - NOTICE,
+        harmedBatches(),
+        running,
+        first(world.services.stream().map(one -> one.outage)),
+        world.services.stream().anyMatch(one -> one.hadBadMinute),
+        first(world.services.stream().map(one -> one.falseGreen)),
+        world.sent() - sent,
+        world.served() - served);
   }
 
-  private double errors(SimulatedProcess process) {
-    double own =
-        process.isFailing || process.fault == Fault.ALL_ERRORS
-            ? 1
-            : process.fault == Fault.FEW_ERRORS ? scenario.fewErrors : 0;
-    double called = scenario.hasCaller && process.service.equals(CALLER) ? callerErrors : 0;
-    return Math.min(1, own + called + scenario.errors + sharedErrors);
+  private static String first(Stream<String> findings) {
+    return findings.filter(one -> !one.isEmpty()).findFirst().orElse("");
   }
 
-  /** Serves the requests of the last second, and updates the load balancers. */
-  private void serve() {
-    catalog = catalog.update(host.members());
-    for (Proxy proxy : proxies) {
-      Set<InetSocketAddress> impaired = new HashSet<>();
-      for (SimulatedBalancer backend : proxy.backends.values()) {
-        backend.runTo(cluster.now);
-        backend.impaired().forEach(one -> impaired.add(one.endpoint()));
-      }
-      View view = proxy.discovery.view(catalog, impaired);
-      proxy.backends.forEach((service, backend) -> backend.route(view.instances("shop", service)));
-    }
-    services.forEach(this::judge);
-    cluster.at(cluster.now + SECOND, this::serve);
+  private long harmedBatches() {
+    return world.nodes.stream()
+        .filter(cluster.tried::contains)
+        .filter(node -> node.processes.stream().anyMatch(one -> one.weakness != Fault.NONE))
+        .map(node -> node.lastBatch)
+        .distinct()
+        .count();
   }
 
-  private void judge(String service, List<SimulatedProcess> processes) {
-    boolean isOut = processes.stream().noneMatch(one -> one.isUp);
-    double requests = 0;
-    double unusable = 0;
-    for (Proxy proxy : proxies) {
-      SimulatedBalancer backend = Objects.requireNonNull(proxy.backends.get(service));
-      isOut |= cluster.now - backend.servedAt > (RETRY_SECONDS + 1) * SECOND;
-      for (Map.Entry<Instance, Integer> sent : backend.takeRequests().entrySet()) {
-        SimulatedProcess process = process(sent.getKey());
-        if (process != null) {
-          requests += sent.getValue();
-          unusable +=
-              sent.getValue() * (process.fault == Fault.CALLER_ERRORS ? 1 : errors(process));
-          harmed += sent.getValue() * harm(process.fault);
-        }
-      }
+  private void prepare() {
+    world.nodes.forEach(node -> node.publish(SimulatedRollout.OLD));
+    world.onFirstStaging = this::staged;
+    scenario.disturbances.forEach(this::schedule);
+    if (scenario.beginsInOutage()) {
+      cluster.at(BEGIN - scenario.outageSeconds * SECOND, () -> world.settle(/* isNew= */ false));
     }
-    if (service.equals(CALLED)) {
-      callerErrors = isOut ? 1 : unusable / Math.max(1, requests);
-    }
-    if (harmed >= NOTICEABLE || processes.stream().anyMatch(one -> one.fault.stopsProcess())) {
-      shownAt = Math.min(shownAt, cluster.now);
-    }
-    if (isOut && outage.isEmpty() && cluster.now > BEGIN && processes.size() > 1) {
-      outage = service + " had no instance at " + (cluster.now - BEGIN) / SECOND + " s";
+    if (scenario.hasEndingJob) {
+      world.coordinator.register(
+          new LocalService(JOB, "shop", JOB, 9100, null, List.of(), Map.of(), List.of(), false));
     }
   }
 
-  /** Returns the share of the requests that a fault harms. */
-  private double harm(Fault fault) {
-    return switch (fault) {
-      case NONE -> 0;
-      case FEW_ERRORS -> scenario.fewErrors;
-      case HALF_HANG -> 0.5;
-      default -> 1;
-    };
+  /** Schedules the disturbances that depend on the progress of the update. */
+  private void staged(ServingNode node) {
+    during(
+        scenario.dependencyFailure,
+        "the failure of the dependency",
+        isOn -> world.isDependencyDown = isOn);
+    during(
+        scenario.mixChange,
+        "the changed mix",
+        isOn -> world.mix = isOn ? scenario.changedMix : scenario.mix);
+    during(scenario.lostReports, "the loss of reports", isOn -> world.host.losesReports = isOn);
+    during(
+        scenario.departure,
+        "the departure",
+        isOn -> {
+          if (isOn) {
+            pick(one -> one.backends.isEmpty()).leave();
+          }
+        });
+    if (scenario.hasEndingJob && node.equals(world.coordinator)) {
+      after(
+          4,
+          "the job ends",
+          () -> {
+            boolean unused = node.registry().registrar().deregister(JOB);
+          });
+    }
+  }
+
+  private void during(Period period, String name, Consumer<Boolean> toggle) {
+    if (period.nodes() == cluster.tried.size()) {
+      after(period.delay(), name + " begins", () -> toggle.accept(true));
+      after(period.delay() + period.seconds(), name + " ends", () -> toggle.accept(false));
+    }
+  }
+
+  private void after(int seconds, String event, Runnable task) {
+    cluster.at(
+        cluster.now + seconds * SECOND,
+        () -> {
+          cluster.trace.accept(event);
+          task.run();
+        });
   }
 
   private void schedule(Disturbance disturbance) {
     long time =
         switch (disturbance) {
           case MESSAGE_LOSS, DEAD_INSTANCE, FAILING_INSTANCE -> BEGIN / 3;
-          default -> BEGIN + cluster.random.nextLong(3 * (scenario.start + 12) * SECOND);
+          default -> BEGIN + random.nextLong(3 * (scenario.start + 12) * SECOND);
         };
     cluster.at(time, () -> disturb(disturbance));
   }
 
+  /** Returns a random node, and prefers those with the new value. */
+  private ServingNode pick(Predicate<ServingNode> filter) {
+    List<ServingNode> all = world.nodes.stream().filter(filter).toList();
+    List<ServingNode> staged = all.stream().filter(SimulatedNode::isTrying).toList();
+    List<ServingNode> targets = random.nextInt(3) == 0 || staged.isEmpty() ? all : staged;
+    return targets.get(random.nextInt(targets.size()));
+  }
+
   private void disturb(Disturbance disturbance) {
-    List<ServingNode> staged = nodes.stream().filter(SimulatedNode::isTrying).toList();
-    List<ServingNode> targets = staged.isEmpty() || cluster.random.nextInt(3) == 0 ? nodes : staged;
-    ServingNode node = targets.get(cluster.random.nextInt(targets.size()));
-    SimulatedProcess process = node.processes.get(0);
+    ServingNode node =
+        pick(one -> disturbance == Disturbance.DAEMON_RESTART || !one.processes.isEmpty());
     cluster.trace.accept(disturbance + " " + node.name);
     switch (disturbance) {
       case MESSAGE_LOSS -> cluster.gossip = new Gossip(0.1, 0);
-      case COORDINATOR_RESTART -> isCoordinatorKilled = true;
-      case BALANCER_RELOAD -> backends().forEach(SimulatedBalancer::reload);
-      case FAILING_INSTANCE -> process.isFailing = true;
+      case COORDINATOR_RESTART -> publisher.isKilled = true;
+      case BALANCER_RELOAD ->
+          world.nodes.forEach(one -> one.backends.forEach(SimulatedBalancer::reload));
+      case FAILING_INSTANCE -> node.processes.get(0).isFailing = true;
       case DEAD_INSTANCE -> {
-        process.isDead = true;
-        process.stop(/* isCrash= */ true);
+        node.processes.get(0).isDead = true;
+        node.processes.get(0).stop(/* isCrash= */ true);
       }
-      case DAEMON_RESTART -> {
-        node.stop();
-        cluster.at(cluster.now + 2 * SECOND, node::start);
-      }
+      case DAEMON_RESTART -> restartDaemon(node);
       case SHARED_ERRORS -> {
-        sharedErrors = 0.3;
-        cluster.at(cluster.now + 3 * SECOND, () -> sharedErrors = 0);
+        world.sharedErrors = 0.3;
+        after(3, "the shared errors end", () -> world.sharedErrors = 0);
       }
     }
   }
 
-  private Stream<SimulatedBalancer> backends() {
-    return proxies.stream().flatMap(proxy -> proxy.backends.values().stream());
-  }
-
-  private Result update() throws InterruptedException {
-    scenario.disturbances.forEach(this::schedule);
-    cluster.at(SECOND, this::serve);
-    cluster.runTo(BEGIN);
-    backends().forEach(SimulatedBalancer::resetTotals);
-    RolloutCoordinator coordinator = coordinator();
-    for (Optional<Duration> pause = coordinator.step();
-        pause.isPresent();
-        pause = coordinator.step()) {
-      assertThat(cluster.now).as("the time of an update that has not ended").isLessThan(LIMIT);
-      cluster.runTo(cluster.now + pause.get().toNanos());
-      // An operator repeats the command, unless it has already reported a failure.
-      if (isCoordinatorKilled && coordinator.rollout().failure().isEmpty()) {
-        isCoordinatorKilled = false;
-        cluster.runTo(cluster.now + 15 * SECOND);
-        coordinator = coordinator();
-      }
-    }
-    long end = cluster.now;
-    long harmedBatches =
-        nodes.stream()
-            .filter(cluster.tried::contains)
-            .filter(node -> node.processes.stream().anyMatch(one -> one.weakness != Fault.NONE))
-            .map(node -> node.lastBatch)
-            .distinct()
-            .count();
-    Optional<String> failure = coordinator.rollout().failure();
-    if (failure.isEmpty()) {
-      cluster.publishAtOnce(coordinator.update().version());
-      cluster.runTo(end + 15 * SECOND); // Nodes that were skipped restart now.
-    }
-    return new Result(
-        scenario,
-        failure.orElse(""),
-        (end - BEGIN) / SECOND,
-        shownAt + NOTICE <= end,
-        harmedBatches,
-        outage,
-        backends().mapToLong(one -> one.sent).sum(),
-        backends().mapToLong(one -> one.failed).sum(),
-        backends().flatMap(one -> one.everEjected.stream()).distinct().count());
-  }
-
-  private RolloutCoordinator coordinator() {
-    return RolloutCoordinator.of(
-        host,
-        new RolloutCoordinator.Options(
-            Rollout.SOAK,
-            Rollout.TIMEOUT,
-            Publisher.Limits.DEFAULT,
-            Optional.empty(),
-            List.of(),
-            AcceptedEffects.parse(scenario.accepted)),
-        new RolloutCoordinator.Observer() {},
-        Update.of(
-            KEY, SimulatedRollout.NEW.number(), JsonObject.builder().put("v", "new").build()));
+  private void restartDaemon(ServingNode node) {
+    node.stop();
+    publisher.isKilled |= scenario.isFromSource && node.equals(world.coordinator);
+    after(
+        2,
+        node.name + " starts its daemon",
+        () -> {
+          node.start();
+          if (!node.backends.isEmpty()) {
+            world.services.forEach(ServiceClients::daemonRestarted);
+          }
+        });
   }
 }

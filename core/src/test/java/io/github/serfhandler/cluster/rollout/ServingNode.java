@@ -5,33 +5,40 @@ import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
 
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
 import io.github.serfhandler.cluster.rollout.Scenario.Registration;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.files.managed.Progress;
+import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
+import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.service.registry.SimulatedMonitor;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.WorkerThread;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node whose health is judged by the real {@link LocalServices} and {@link NodeEffects}. Its
- * reload command reports its progress as a watcher of the key, so that no file or program is
- * needed.
+ * A node with the real {@link LocalServices}, {@link Replica} and {@link NodeRollouts}. Its reload
+ * command reports its progress as a watcher of the key, so that no file or program is needed.
  */
 final class ServingNode extends SimulatedNode {
   /** How long {@code undrain --wait} waits for the application. */
@@ -39,27 +46,39 @@ final class ServingNode extends SimulatedNode {
 
   private static final Progress RELOADING = Progress.inProgress("the reload is running");
 
-  final Scenario scenario;
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.rollout");
+
+  final ServingCluster world;
+  private final Scenario scenario;
+  private final Path folder;
   final List<SimulatedProcess> processes = new ArrayList<>();
   private final ManagedFiles files;
   private Member member;
   private SimulatedMonitor monitor;
-  private NodeEffects effects;
-  private NodeEffects.@Nullable Change change;
+  private NodeRollouts rollouts;
+  Replica replica;
+
+  /** Whether the key's file has the new content, with any version number. */
+  boolean hasNewValue;
+
+  /** Whether {@link NodeRollouts} has asked for another step. */
+  private boolean isBusy;
 
   private Progress reload = Progress.DONE;
   private long reloadedAt;
 
-  ServingNode(int index, Scenario scenario, SimulatedRollout cluster, Path folder) {
+  ServingNode(int index, Scenario scenario, ServingCluster world, Path root) {
     super(
         scenario.hasLongNames
             ? ("node" + index + "-" + "x".repeat(63)).substring(0, 63)
             : "node" + index,
-        IntStream.range(index, index + scenario.processes)
+        IntStream.range(index, index + (index < scenario.nodes ? scenario.processes : 0))
             .mapToObj(i -> "service" + i % scenario.services)
             .toList(),
         SimulatedRollout.OLD,
-        cluster);
+        world.cluster);
+    this.world = world;
+    folder = root.resolve("node" + index);
     this.scenario = scenario;
     member =
         new Member(
@@ -73,7 +92,7 @@ final class ServingNode extends SimulatedNode {
         new KeyWatchers() {
           @Override
           public List<String> names(String key) {
-            return List.of("application");
+            return services.isEmpty() ? List.of() : List.of("application");
           }
 
           @Override
@@ -89,8 +108,8 @@ final class ServingNode extends SimulatedNode {
             () -> 0,
             new FileStore(cluster.clock, notice -> {}),
             folder,
-            System.getLogger("simulation"));
-    for (int i = 0; i < scenario.processes; i++) {
+            LOG);
+    for (int i = 0; i < services.size(); i++) {
       processes.add(new SimulatedProcess(this, i));
     }
     startDaemon(registry -> {});
@@ -110,7 +129,45 @@ final class ServingNode extends SimulatedNode {
                             .map(SimulatedProcess::definition)
                             .filter(LocalService::configured)
                             .toList())));
-    effects = new NodeEffects(files, key -> false, monitor.services);
+    ConfigStore store = new CachingStore(folder, cluster.clock);
+    replica = new Replica(store, Trust.EVERYONE, update -> Optional.empty());
+    replica.addListener(
+        new Replica.Listener() {
+          @Override
+          public void changed(Key key, Version version) {
+            if (key.equals(KEY) && version.hasContentOf(SimulatedRollout.NEW) != hasNewValue) {
+              load(!hasNewValue);
+            }
+          }
+        });
+    NodeEffects effects = new NodeEffects(files, key -> !services.isEmpty(), monitor.services);
+    rollouts =
+        uninterrupted(
+            () ->
+                new NodeRollouts(
+                    replica,
+                    effects,
+                    Duration.ZERO,
+                    cluster.clock,
+                    () -> cluster.now,
+                    LOG,
+                    /* starts= */ false));
+    rollouts.onChange((key, text) -> cluster.trace.accept(name + " records: " + text));
+    replica.rollouts(rollouts);
+    isBusy = true;
+  }
+
+  private interface Task<T> {
+    T run() throws InterruptedException;
+  }
+
+  private static <T> T uninterrupted(Task<T> task) {
+    try {
+      return task.run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
   }
 
   LocalServices registry() {
@@ -122,7 +179,7 @@ final class ServingNode extends SimulatedNode {
   }
 
   private void register(LocalService service, LocalServices registry) {
-    if (scenario.registration == Registration.CONTAINER) {
+    if (scenario.registration == Registration.CONTAINER && services.contains(service.name())) {
       boolean unused = registry.registrar().registerContainer(service, /* ownsPort= */ true);
     } else {
       registry.registrar().register(service);
@@ -145,27 +202,35 @@ final class ServingNode extends SimulatedNode {
   }
 
   @Override
-  boolean canVerify() {
-    return effects.canVerify(KEY, /* isWatched= */ true);
+  boolean isTrying() {
+    return !rollouts.staged().isEmpty();
   }
 
   @Override
-  void beforeStaging(BatchQuery query) {
-    change = effects.before(KEY, Set.copyOf(query.stoppedServices()));
+  Optional<byte[]> respond(BatchQuery query, byte[] payload) {
+    byte[] response = uninterrupted(() -> replica.answerBatch(payload, name));
+    isBusy = true;
+    if (hasNewValue && cluster.tried.add(this)) {
+      lastBatch = query.batch();
+      world.onFirstStaging.accept(this);
+    }
+    return Optional.of(response).filter(bytes -> bytes.length > 0);
   }
 
   @Override
-  BatchResponse complete(BatchResponse response) {
-    return response.state() == BatchResponse.State.LENT && change != null
-        ? response.with(change.evidence(/* isDelivered= */ true))
-        : response.withDrained(effects.drained());
+  void publish(Version version) {
+    Update update =
+        version.hasContentOf(SimulatedRollout.NEW)
+            ? SimulatedPublisher.NEW
+            : SimulatedPublisher.OLD;
+    var unused = uninterrupted(() -> replica.apply(update.withNumber(version.number()), "event"));
   }
 
-  @Override
-  void apply(Version version) {
-    boolean isNew = !version.hasContentOf(SimulatedRollout.OLD);
-    if (!isNew && change != null) {
-      change.undone();
+  private void load(boolean isNew) {
+    hasNewValue = isNew;
+    cluster.trace.accept(name + " gets the " + (isNew ? "new" : "old") + " value");
+    if (processes.isEmpty()) {
+      return;
     }
     Runnable load = () -> processes.forEach(one -> one.load(isNew));
     switch (scenario.reading) {
@@ -183,6 +248,7 @@ final class ServingNode extends SimulatedNode {
   @Override
   void tick() {
     processes.forEach(SimulatedProcess::heartbeat);
+    monitor.isFailing = world.failsChecks();
     Map<String, String> tags = monitor.step(port -> at(port) != null);
     if (!tags.equals(member.tags())) {
       member = new Member(name, member.addr(), member.port(), tags, MemberStatus.ALIVE);
@@ -191,8 +257,8 @@ final class ServingNode extends SimulatedNode {
     if (reload.equals(RELOADING) && cluster.now > reloadedAt) {
       undrain();
     }
-    if (change != null) {
-      super.tick();
+    if (isBusy) {
+      isBusy = uninterrupted(rollouts::step) != WorkerThread.NEVER;
     }
   }
 
@@ -207,20 +273,25 @@ final class ServingNode extends SimulatedNode {
     }
   }
 
-  @Override
-  NodeEffects.Observation observe() {
-    NodeEffects.Change current = Objects.requireNonNull(change);
-    NodeEffects.Observation seen = current.observe(current.pendingWork());
-    if (!isTrying() && seen.effects() == Effects.WORK) {
-      change = null;
-    }
-    return seen;
+  /** Shuts the machine down for good. */
+  void leave() {
+    cluster.trace.accept(name + " leaves");
+    processes.forEach(one -> one.stop(/* isCrash= */ false));
+    member = new Member(name, member.addr(), member.port(), member.tags(), MemberStatus.LEFT);
+    hasLeft = true;
+    stop();
   }
 
   /** Starts only the daemon again. The applications have kept running. */
   @Override
   void start() {
-    restore();
+    if (hasLeft) {
+      return;
+    }
+    isUp = true;
+    rollouts.close();
+    backends.forEach(SimulatedBalancer::forget);
+    watches = new UpdateWatches();
     LocalServices last = registry();
     startDaemon(
         next -> {
@@ -232,14 +303,10 @@ final class ServingNode extends SimulatedNode {
             next.drainer().drain(LocalServices.ALL);
           }
         });
-    var staged = participant.stagedVersion();
-    change =
-        change == null || staged == null
-            ? null
-            : effects.resume(KEY, staged.after(change.baseline()));
   }
 
   void close() {
+    rollouts.close();
     files.close();
   }
 }

@@ -45,11 +45,15 @@ final class SimulatedHost implements RolloutCoordinator.Host {
 
   private final String name;
   private final SimulatedRollout cluster;
+  private Catalog catalog = Catalog.EMPTY;
 
   /** The nodes that respond as busy because their handler is still running. */
   final Set<String> busy = new HashSet<>();
 
   int queries;
+
+  /** Whether the queries for the reports of load balancers are lost. */
+  boolean losesReports;
 
   /** Whether messages take time and can be lost. Otherwise they arrive immediately. */
   boolean usesGossip;
@@ -104,7 +108,8 @@ final class SimulatedHost implements RolloutCoordinator.Host {
 
   @Override
   public Catalog catalog() {
-    return records.apply(Catalog.of(members()));
+    catalog = catalog.update(members());
+    return records.apply(catalog);
   }
 
   private Stream<SimulatedNode> known() {
@@ -222,7 +227,7 @@ final class SimulatedHost implements RolloutCoordinator.Host {
     }
     queries++;
     BatchQuery query = BatchQuery.parse(payload).query();
-    return node -> batch(node, query);
+    return node -> batch(node, query, payload);
   }
 
   private boolean isObserver(SimulatedNode node) {
@@ -235,18 +240,18 @@ final class SimulatedHost implements RolloutCoordinator.Host {
       return balancer.apply(query);
     }
     List<ServiceTraffic> services = node.backends.stream().map(one -> one.traffic).toList();
-    return services.isEmpty()
+    return services.isEmpty() || losesReports
         ? Optional.empty()
         : Optional.of(node.watches.report(query, services, cluster.now));
   }
 
-  private Optional<byte[]> batch(SimulatedNode node, BatchQuery query) {
+  private Optional<byte[]> batch(SimulatedNode node, BatchQuery query, byte[] payload) {
     if (!node.isUp) {
       return Optional.empty();
     }
     return busy.contains(node.name)
         ? Optional.of(Payload.ofText("error: busy: the handler scripts is running").bytes())
-        : Optional.ofNullable(node.receive(query)).map(BatchResponse::payload);
+        : node.respond(query, payload);
   }
 
   @Override

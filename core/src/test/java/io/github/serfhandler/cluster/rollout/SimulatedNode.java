@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,7 +106,7 @@ class SimulatedNode {
   }
 
   /** Passes changed content to the application. */
-  void apply(Version version) {
+  private void apply(Version version) {
     wasInUse = !isDown() || (isRestarting() && wasInUse);
     restartsUntil = cluster.now + cluster.restartTime();
     cluster.restarts(this);
@@ -122,18 +123,12 @@ class SimulatedNode {
         looksAlive ? MemberStatus.ALIVE : MemberStatus.FAILED);
   }
 
-  boolean canVerify() {
-    return true;
+  /** Returns the response to an encoded query; empty if the node sends none. */
+  Optional<byte[]> respond(BatchQuery query, byte[] payload) {
+    return Optional.ofNullable(receive(query)).map(BatchResponse::payload);
   }
 
-  void beforeStaging(BatchQuery query) {}
-
-  /** Adds what the node knows about its services to a response. */
-  BatchResponse complete(BatchResponse response) {
-    return response.withDrained(isDrained ? "it is drained" : "");
-  }
-
-  NodeEffects.Observation observe() {
+  private NodeEffects.Observation observe() {
     return new NodeEffects.Observation(
         works() ? Effects.WORK : Effects.PENDING,
         cluster.isBadOn(running, this) ? "shop/web:8080 is critical" : "restarting");
@@ -148,13 +143,8 @@ class SimulatedNode {
     }
     Action action =
         participant.onQuery(
-            query,
-            published,
-            Window.position(name, SimulatedRollout.KEY, canVerify()),
-            "",
-            cluster.now);
+            query, published, Window.position(name, SimulatedRollout.KEY, true), "", cluster.now);
     if (action == Action.TAKE) {
-      beforeStaging(query);
       participant.onStaged(query, /* joint= */ false, cluster.now);
       lastBatch = query.batch();
       cluster.staged(this);
@@ -162,7 +152,7 @@ class SimulatedNode {
     }
     giveBack(action);
     BatchResponse answer = participant.answer(query, published, cluster.now);
-    return answer == null ? null : complete(answer);
+    return answer == null ? null : answer.withDrained(isDrained ? "it is drained" : "");
   }
 
   private void giveBack(Action action) {
@@ -193,20 +183,13 @@ class SimulatedNode {
 
   /** Starts the node again, with what is on its disk. */
   void start() {
-    restore();
     restartsUntil = cluster.now + cluster.restartTime();
-  }
-
-  /** Replaces the state of the daemon with what is on the disk. */
-  final void restore() {
     isUp = true;
     var left = participant.stagedVersion();
     participant = new RolloutParticipant();
     if (left != null) {
       participant.restore(left, heardAt, cluster.now);
     }
-    backends.forEach(SimulatedBalancer::forget);
-    watches = new UpdateWatches();
   }
 
   /** Replaces this node with one that has the same name and an empty disk. */

@@ -3,8 +3,11 @@ package io.github.serfhandler.cluster.rollout;
 import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
 
 import io.github.serfhandler.cluster.rollout.Scenario.Fault;
+import io.github.serfhandler.cluster.rollout.Scenario.Mix;
 import io.github.serfhandler.cluster.rollout.Scenario.Reading;
 import io.github.serfhandler.cluster.rollout.Scenario.Registration;
+import io.github.serfhandler.haproxy.traffic.SimulatedApplication;
+import io.github.serfhandler.haproxy.traffic.SimulatedCapacity;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -14,9 +17,12 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 
 /** One instance of an application, which registers, restarts and fails as its scenario says. */
-final class SimulatedProcess {
+final class SimulatedProcess implements SimulatedApplication {
+  private static final int TIMEOUT_SECONDS = 50;
+  private static final int LONG_POLL_SECONDS = 30;
   private static final Duration TTL = Duration.ofSeconds(10);
 
   final String service;
@@ -38,6 +44,9 @@ final class SimulatedProcess {
   private final ServingNode node;
   private final SimulatedRollout cluster;
   private final Scenario scenario;
+  private final ServingCluster world;
+  private SimulatedCapacity capacity;
+  private boolean hasNewValue;
   private String id;
   private long warmAt;
 
@@ -47,14 +56,20 @@ final class SimulatedProcess {
   SimulatedProcess(ServingNode node, int index) {
     this.node = node;
     cluster = node.cluster;
-    scenario = node.scenario;
+    world = node.world;
+    scenario = world.scenario;
+    capacity = emptyQueue(scenario);
     service = node.services.get(index);
     port = 8000 + 1000 * index;
     id = service + "-" + port;
     boolean isSpared =
         (scenario.fault == Fault.ONE_MISSING && index == 0)
-            || (scenario.fault == Fault.CALLER_ERRORS && !service.equals(ScenarioRun.CALLED));
+            || (scenario.fault == Fault.CALLER_ERRORS && !service.equals(ServingCluster.CALLED));
     weakness = isSpared ? Fault.NONE : scenario.fault;
+  }
+
+  private static SimulatedCapacity emptyQueue(Scenario scenario) {
+    return new SimulatedCapacity(scenario.capacity, scenario.excess, TIMEOUT_SECONDS);
   }
 
   LocalService definition() {
@@ -112,6 +127,7 @@ final class SimulatedProcess {
 
   private void start(boolean isNew) {
     if (isDead
+        || (!isNew && !scenario.oldStarts)
         || (isNew
             && weakness.stopsProcess()
             && weakness != Fault.CRASH
@@ -119,6 +135,7 @@ final class SimulatedProcess {
       stop(/* isCrash= */ true);
     } else {
       warmAt = cluster.now + scenario.coldStart * SECOND;
+      capacity = emptyQueue(scenario);
       listen();
     }
     use(isNew);
@@ -133,16 +150,33 @@ final class SimulatedProcess {
   }
 
   private void use(boolean isNew) {
+    hasNewValue = isNew;
     if (isNew && weakness != Fault.NONE && !isDead) {
-      after(
-          scenario.faultDelay,
-          () -> {
-            fault = weakness;
-            cluster.trace.accept(node.name + " shows " + fault);
-            if (fault.stopsProcess()) {
-              stop(/* isCrash= */ true);
-            }
-          });
+      after(scenario.faultDelay, this::showFault);
+    } else if (!isNew && !scenario.oldStarts && isUp) {
+      stop(/* isCrash= */ true);
+    }
+  }
+
+  /** Behaves at once as it does after a long time with a value. */
+  void settle(boolean isNew) {
+    hasNewValue = isNew;
+    if (isNew) {
+      showFault();
+    } else {
+      use(/* isNew= */ false);
+    }
+  }
+
+  private void showFault() {
+    fault = weakness;
+    cluster.trace.accept(node.name + " shows " + fault);
+    if (fault.stopsProcess()) {
+      stop(/* isCrash= */ true);
+      world.firstStop = Math.min(world.firstStop, cluster.now);
+      if (scenario.leavesWhenStopped && node.backends.isEmpty()) {
+        cluster.at(cluster.now + 3 * SECOND, node::leave);
+      }
     }
   }
 
@@ -165,16 +199,70 @@ final class SimulatedProcess {
 
   void heartbeat() {
     if (isUp && scenario.registration == Registration.TTL) {
-      boolean unused = node.registry().registrar().report(id, HealthStatus.PASSING, "");
+      HealthStatus status = world.failsChecks() ? HealthStatus.CRITICAL : HealthStatus.PASSING;
+      boolean unused = node.registry().registrar().report(id, status, "");
     }
   }
 
-  /** Returns the mean time of a response in seconds. */
-  double latency() {
-    double usual = scenario.latencyMillis / 1000.0;
-    double cold =
-        warmAt > cluster.now ? (double) (warmAt - cluster.now) / (scenario.coldStart * SECOND) : 0;
-    return fault == Fault.SLOW ? Math.max(0.5, 20 * usual) : usual * Math.pow(20, cold);
+  @Override
+  public Response respond(long time, double chance, SplittableRandom luck) {
+    Outcome usual = usualOutcome(luck);
+    Outcome withOld = world.isOldBroken && chance < scenario.oldErrors ? Outcome.FAILED : usual;
+    Outcome outcome = hasNewValue ? newOutcome(usual, chance) : withOld;
+    long latency = (long) (latency(luck) * SECOND);
+    Response response;
+    if (fault == Fault.HALF_HANG && chance >= 0.5) {
+      response = capacity.hang(time);
+    } else if (outcome == Outcome.FAILED) {
+      response = new Response(outcome, time + scenario.latencyMillis * SECOND / 1000);
+    } else {
+      response = capacity.respond(time, outcome, latency);
+    }
+    boolean isHarmed = !outcome.isServed() || fault == Fault.SLOW || fault == Fault.CALLER_ERRORS;
+    world.harmed += withOld.isServed() && isHarmed ? 1 : 0;
+    world.unusable += fault == Fault.CALLER_ERRORS && response.outcome().isServed() ? 1 : 0;
+    return response;
+  }
+
+  /** Returns what a request gets with a correct value. */
+  private Outcome usualOutcome(SplittableRandom luck) {
+    Mix mix = world.mix;
+    double route = luck.nextDouble();
+    if (luck.nextDouble() < mix.errors() + world.dependencyErrors(service) || isFailing) {
+      return Outcome.FAILED;
+    } else if (route < mix.redirects()) {
+      return Outcome.REDIRECT;
+    }
+    return route < mix.redirects() + mix.rejections() ? Outcome.NOT_FOUND : Outcome.OK;
+  }
+
+  private Outcome newOutcome(Outcome usual, double chance) {
+    if (usual == Outcome.FAILED || chance < scenario.remainingErrors) {
+      return Outcome.FAILED;
+    }
+    return switch (fault) {
+      case ALL_ERRORS -> Outcome.FAILED;
+      case FEW_ERRORS -> 1 - chance <= scenario.fewErrors ? Outcome.FAILED : usual;
+      case HALF_HANG -> chance >= 0.5 ? Outcome.FAILED : usual;
+      case UNAUTHORIZED -> Outcome.UNAUTHORIZED;
+      case REDIRECT_LOOP -> Outcome.REDIRECT_LOOP;
+      default -> usual;
+    };
+  }
+
+  /** Returns the time of a response in seconds. Slowness alone causes no timeout. */
+  private double latency(SplittableRandom luck) {
+    double route = luck.nextDouble();
+    if (route < scenario.longPolls) {
+      return LONG_POLL_SECONDS;
+    }
+    double mean = scenario.latencyMillis / 1000.0 * (hasNewValue ? scenario.slowdown : 1);
+    if (fault == Fault.SLOW || 1 - route <= world.mix.slow()) {
+      mean = Math.max(0.5, 20 * mean);
+    } else if (warmAt > cluster.now) {
+      mean *= Math.pow(20, (double) (warmAt - cluster.now) / (scenario.coldStart * SECOND));
+    }
+    return Math.min(TIMEOUT_SECONDS - 5, mean * luck.nextExponential());
   }
 
   private void after(int seconds, Runnable task) {
@@ -182,7 +270,7 @@ final class SimulatedProcess {
     cluster.at(
         cluster.now + seconds * SECOND,
         () -> {
-          if (generation == current) {
+          if (generation == current && !node.hasLeft) {
             task.run();
           }
         });

@@ -5,6 +5,7 @@ import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.haproxy.Balance;
 import io.github.serfhandler.haproxy.traffic.SimulatedCapacity.Excess;
+import io.github.serfhandler.haproxy.traffic.SimulatedClients.Peak;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -33,10 +34,6 @@ public record LoadScenario(
     List<Peak> peaks,
     List<Fault> faults) {
   private static final int SECONDS = 600;
-  private static final int CLIENTS = 200;
-
-  /** A period with more requests, which rise and fall over {@code ramp} seconds. */
-  public record Peak(int begin, int end, int ramp, int rate) {}
 
   /** A period in which an instance fails a share of its requests at any load. */
   public record Fault(int instance, int begin, int end, double share, boolean hangs) {}
@@ -120,22 +117,9 @@ public record LoadScenario(
     List<SimulatedBalancer> all =
         IntStream.range(0, balancers).mapToObj(i -> balancer(shared, random.split())).toList();
     all.forEach(setup);
-    long[] sampleAt = new long[balancers];
-    long sent = 0;
-    long failed = 0;
-    for (double second = 1; second < SECONDS; second += random.nextExponential() / rateAt(second)) {
-      long time = (long) (second * SECOND);
-      int client = random.nextInt(CLIENTS);
-      int index = client % balancers;
-      SimulatedBalancer balancer = all.get(index);
-      if (time >= sampleAt[index]) {
-        balancer.runTo(time);
-        sampleAt[index] = balancer.now + balancer.interval();
-      }
-      sent++;
-      failed += balancer.send(time, client) ? 0 : 1;
-    }
-    return 100.0 * failed / sent;
+    SimulatedClients clients = new SimulatedClients(rate, peaks, all, random);
+    clients.runTo(SECONDS * SECOND);
+    return 100.0 * (clients.sent - clients.served) / clients.sent;
   }
 
   private SimulatedBalancer balancer(List<SimulatedCapacity> shared, SplittableRandom random) {
@@ -153,17 +137,6 @@ public record LoadScenario(
     balancer.hangs = i -> faultAt(i, balancer.now / SECOND, /* hangs= */ true);
     balancer.forget();
     return balancer;
-  }
-
-  private double rateAt(double second) {
-    double highest = rate;
-    for (Peak peak : peaks) {
-      double height = Math.min(second - peak.begin, peak.end - second) / peak.ramp;
-      if (height > 0) {
-        highest = Math.max(highest, rate + Math.min(1, height) * (peak.rate - rate));
-      }
-    }
-    return highest;
   }
 
   private double faultAt(int instance, long second, boolean hangs) {

@@ -48,7 +48,8 @@ class LoadScenarioTest {
       }
     }
     System.out.printf("%.1f %% fail with ejection, and %.1f %% without%n", meanWith, meanWithout);
-    assertThat(misses).isSubsetOf(KNOWN_MISSES);
+    assertThat(misses)
+        .hasSameElementsAs(KNOWN_MISSES.stream().filter(seed -> seed < seeds).toList());
     assertThat(meanWith).isLessThan(0.9 * meanWithout);
   }
 

@@ -5,22 +5,26 @@ import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.haproxy.Balance;
+import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Outcome;
+import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Response;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Deque;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
@@ -29,8 +33,9 @@ import java.util.stream.IntStream;
  * One backend of a load balancer with its clients, in virtual time. It takes samples at the
  * intervals of the real one.
  *
- * <p>Without {@link #capacities}, the requests of a sample are spread evenly and in bulk. With
- * them, each request is routed by {@link #balance}.
+ * <p>With {@link SimulatedClients} or {@link #capacities}, each request is routed by {@link
+ * #balance}. Otherwise the requests of a sample are spread evenly, for tests that need exact
+ * counts.
  */
 public final class SimulatedBalancer {
   private static final long SERVER_TIMEOUT = 50 * SECOND;
@@ -38,35 +43,56 @@ public final class SimulatedBalancer {
   /** The time until the load balancer's own check notices a closed port. */
   private static final long CHECK_TIME = 2 * SECOND;
 
-  /** How long a client keeps its cookie. */
-  private static final int SESSION_SECONDS = Integer.getInteger("simulation.cookie", 60);
-
-  /** An instance and its requests in flight. The queues hold the times at which requests end. */
+  /** An instance and its requests. */
   private static final class Server {
     final Instance instance;
-    final Deque<Long> delayed = new ArrayDeque<>();
-    final Deque<Long> hanging = new ArrayDeque<>();
-    int running;
+    final Queue<Response> open = new PriorityQueue<>(Comparator.comparingLong(Response::end));
+    boolean isListening;
+    long acceptedAt = -2 * CHECK_TIME;
 
-    // The requests of send() since the last sample.
+    // The requests since the last sample.
     int started;
-    int served;
-    int lost;
-
-    long acceptedAt = -CHECK_TIME;
+    int succeeded;
+    int errors;
+    int redispatched;
+    int clientErrors;
+    int redirects;
 
     Server(Instance instance) {
       this.instance = instance;
     }
 
-    int open() {
-      return running + delayed.size() + hanging.size();
+    /** Counts the requests that have ended by this time, and returns the number of the others. */
+    int openAt(long time) {
+      while (!open.isEmpty() && open.element().end() <= time) {
+        Outcome outcome = open.remove().outcome();
+        switch (outcome) {
+          case FAILED -> errors++;
+          case REDIRECT, REDIRECT_LOOP -> redirects++;
+          case NOT_FOUND, UNAUTHORIZED -> clientErrors++;
+          case OK -> {}
+        }
+        succeeded += outcome == Outcome.FAILED ? 0 : 1;
+      }
+      return open.size();
+    }
+
+    Sample takeSample(long time) {
+      int waiting = openAt(time);
+      RequestCounts counts =
+          new RequestCounts(succeeded, errors, redispatched, 0, clientErrors, redirects, 0);
+      Sample sample = new Sample(counts, started, waiting);
+      started = 0;
+      succeeded = 0;
+      errors = 0;
+      redispatched = 0;
+      clientErrors = 0;
+      redirects = 0;
+      return sample;
     }
 
     void clear() {
-      running = 0;
-      delayed.clear();
-      hanging.clear();
+      open.clear();
     }
   }
 
@@ -82,7 +108,10 @@ public final class SimulatedBalancer {
   public Balance balance = Balance.ROUNDROBIN;
 
   /** Whether a client stays with its instance for as long as that instance gets requests. */
-  boolean hasCookies;
+  public boolean hasCookies;
+
+  /** How long a client keeps its cookie, until a new visitor takes its place. */
+  public int sessionSeconds = Integer.getInteger("simulation.cookie", 60);
 
   /** Whether {@link #traffic} receives the samples. */
   boolean isSampled = true;
@@ -96,17 +125,15 @@ public final class SimulatedBalancer {
   /** The probability that a request hangs until the load balancer's timeout. */
   public IntToDoubleFunction hangs = instance -> 0;
 
-  /** The probability that a response without an error has a 4xx status. */
-  public IntToDoubleFunction rejections = instance -> 0;
-
-  /** The mean of the exponentially distributed response time, in seconds. */
-  public IntToDoubleFunction latency = instance -> 0;
+  /** The applications by number. By default, they follow the capacities, errors and hangs. */
+  public IntFunction<SimulatedApplication> applications =
+      instance -> (time, chance, luck) -> respond(instance, time, chance);
 
   /** Whether the port of an instance is open. */
   public IntPredicate accepts = instance -> true;
 
-  /** Whether requests arrive at random rather than steadily. */
-  public boolean isPoisson;
+  /** Whether {@link SimulatedClients} send the requests. */
+  boolean hasClients;
 
   /** When there last was an instance to send requests to. */
   public long servedAt;
@@ -122,16 +149,22 @@ public final class SimulatedBalancer {
   final Set<String> suspects = new TreeSet<>();
   public final Set<Integer> outOfRotation = new HashSet<>();
   public long sent;
+  public long ended;
   public long failed;
 
   private final String service;
   private final List<Server> servers = new ArrayList<>();
   private final SplittableRandom random;
   private List<Instance> routed = List.of();
-  private Map<Instance, Integer> recent = new LinkedHashMap<>();
+  private int unserved;
   private boolean hasLostCounters;
   private final Map<Long, Integer> cookies = new HashMap<>();
+
+  /** The instances that get requests. The port of one may have closed since its last check. */
   private List<Integer> targets = List.of();
+
+  private List<Integer> listening = List.of();
+  private boolean knowsTargets;
   private double due;
   private int turn;
 
@@ -165,6 +198,7 @@ public final class SimulatedBalancer {
       return;
     }
     routed = instances;
+    knowsTargets = false;
     Set<Instance> added = new LinkedHashSet<>(instances);
     outOfRotation.clear();
     for (int i = 0; i < servers.size(); i++) {
@@ -189,15 +223,9 @@ public final class SimulatedBalancer {
     return impaired;
   }
 
-  /** Returns the number of requests to each instance since the last call. */
-  public Map<Instance, Integer> takeRequests() {
-    Map<Instance, Integer> taken = recent;
-    recent = new LinkedHashMap<>();
-    return taken;
-  }
-
   public void resetTotals() {
     sent = 0;
+    ended = 0;
     failed = 0;
   }
 
@@ -217,60 +245,93 @@ public final class SimulatedBalancer {
     runTo(now + seconds * SECOND);
   }
 
+  /** Notices the ports that have opened or closed since the last sample. */
+  public void checkPorts() {
+    knowsTargets = false;
+  }
+
   /** Takes all samples that are due up to the given time. */
   public void runTo(long end) {
     for (long step = interval(); now + step <= end; step = interval()) {
       due += rate * step / SECOND;
-      int requests = isPoisson ? poisson(rate * step / SECOND) : (int) due;
+      int requests = (int) due;
       due %= 1;
       if (!capacities.isEmpty()) {
         random.longs(requests, now, now + step).sorted().forEach(time -> send(time, turn));
-        requests = 0;
       }
       now += step;
-      sample(requests, (double) step / SECOND);
-      targets = List.of();
+      if (capacities.isEmpty() && !hasClients) {
+        spread(requests);
+      }
+      sample();
+      knowsTargets = false;
     }
   }
 
-  /** Sends one request before the next sample, and returns whether it is going to succeed. */
-  boolean send(long time, int client) {
-    if (targets.isEmpty()) {
-      Set<Instance> ejected = traffic.ejected();
-      targets =
-          IntStream.range(0, servers.size())
-              .filter(i -> !outOfRotation.contains(i) && !ejected.contains(instance(i)))
-              .boxed()
-              .toList();
+  private void findTargets() {
+    if (knowsTargets) {
+      return;
     }
+    knowsTargets = true;
+    Set<Instance> ejected = traffic.ejected();
+    targets = new ArrayList<>();
+    for (int i = 0; i < servers.size(); i++) {
+      Server server = servers.get(i);
+      server.isListening = accepts.test(i);
+      server.acceptedAt = server.isListening ? now : server.acceptedAt;
+      if (!outOfRotation.contains(i) && !ejected.contains(server.instance) && looksUp(server)) {
+        targets.add(i);
+      }
+    }
+    listening = targets.stream().filter(i -> servers.get(i).isListening).toList();
+  }
+
+  private boolean looksUp(Server server) {
+    return now - server.acceptedAt <= CHECK_TIME;
+  }
+
+  /** Sends one request before the next sample, and returns whether it is going to be served. */
+  boolean send(long time, int client) {
+    findTargets();
+    sent++;
     // Each request draws equally often, so that an ejection does not change the luck of later ones.
     SplittableRandom luck = random.split();
-
-    long session = 1000L * client + (time / SECOND + client) / SESSION_SECONDS;
-    double chance = luck.nextDouble();
-    int target =
-        hasCookies
-            ? cookies.compute(
-                session,
-                (key, old) ->
-                    old != null && targets.contains(old) ? old : choose(time, client, luck))
-            : choose(time, client, luck);
-
-    Server server = servers.get(target);
-    SimulatedCapacity capacity = capacities.get(target);
-    sent++;
-    server.started++;
-    long wait =
-        chance < errors.applyAsDouble(target)
-            ? SimulatedCapacity.REJECTED
-            : 1 - chance <= hangs.applyAsDouble(target) ? Long.MAX_VALUE : capacity.admit(time);
-    if (wait == SimulatedCapacity.REJECTED) {
-      server.lost++;
+    if (targets.isEmpty()) {
+      unserved++;
       return false;
     }
-    boolean isServed = wait <= capacity.timeout;
-    (isServed ? server.delayed : server.hanging).add(time + Math.min(wait, capacity.timeout));
-    return isServed;
+    long session = 1000L * client + (time / SECOND + client) / sessionSeconds;
+    double chance = luck.nextDouble();
+    Integer cookie = hasCookies ? cookies.get(session) : null;
+    int target = cookie != null && targets.contains(cookie) ? cookie : choose(time, client, luck);
+    Server server = servers.get(target);
+    if (!server.isListening) {
+      server.started++;
+      if (listening.isEmpty()) {
+        server.errors++;
+        return false;
+      }
+      server.redispatched++;
+      target = listening.get(luck.nextInt(listening.size()));
+      server = servers.get(target);
+    }
+    if (hasCookies) {
+      cookies.put(session, target);
+    }
+    Response response = applications.apply(target).respond(time, chance, luck);
+    server.started++;
+    server.open.add(response);
+    return response.outcome().isServed();
+  }
+
+  private Response respond(int instance, long time, double chance) {
+    SimulatedCapacity capacity = capacities.get(instance);
+    if (chance < errors.applyAsDouble(instance)) {
+      return new Response(Outcome.FAILED, time);
+    }
+    return 1 - chance <= hangs.applyAsDouble(instance)
+        ? capacity.hang(time)
+        : capacity.respond(time, Outcome.OK, 0);
   }
 
   private int choose(long time, int client, SplittableRandom luck) {
@@ -300,123 +361,78 @@ public final class SimulatedBalancer {
   }
 
   private int lessBusy(int first, int second, long time) {
-    return openAt(servers.get(second), time) < openAt(servers.get(first), time) ? second : first;
-  }
-
-  private static int openAt(Server server, long time) {
-    server.served += expire(server.delayed, time);
-    server.lost += expire(server.hanging, time);
-    return server.open();
-  }
-
-  private Sample takeSent(Server server) {
-    int open = openAt(server, now);
-    Sample sample =
-        new Sample(new RequestCounts(server.served, server.lost, 0, 0), server.started, open);
-    failed += server.lost;
-    server.started = 0;
-    server.served = 0;
-    server.lost = 0;
-    return sample;
+    return servers.get(second).openAt(time) < servers.get(first).openAt(time) ? second : first;
   }
 
   long interval() {
     return traffic.isTrialStarting(now) ? SECOND / 5 : SECOND;
   }
 
-  private void sample(int requests, double seconds) {
+  private void sample() {
+    findTargets();
     Set<Instance> ejected = traffic.ejected();
     ejected.forEach(one -> everEjected.add(one.node()));
-    IntPredicate isChosen = i -> !outOfRotation.contains(i) && !ejected.contains(instance(i));
-    int used = (int) IntStream.range(0, servers.size()).filter(isChosen.and(accepts)).count();
     Map<Instance, Sample> samples = new LinkedHashMap<>();
-    int position = 0;
     for (int i = 0; i < servers.size(); i++) {
       Server server = servers.get(i);
-      if (!accepts.test(i)) {
-        if (!outOfRotation.contains(i) && now - server.acceptedAt <= CHECK_TIME) {
-          samples.put(
-              server.instance,
-              refuse(server, isChosen.test(i) ? requests / (used + 1) : 0, used > 0));
-        }
-      } else if (isChosen.test(i)) {
-        int extra = Math.floorMod(position++ - turn, used) < requests % used ? 1 : 0;
-        samples.put(server.instance, serve(i, requests / used + extra, seconds));
-      } else if (ejected.contains(server.instance)) {
-        samples.put(server.instance, serve(i, 0, seconds));
+      if (!server.isListening) {
+        server.errors += server.open.size();
+        server.clear();
+      }
+      Sample sample = server.takeSample(now);
+      ended += sample.ended().succeeded() + sample.ended().errors();
+      failed += sample.ended().errors();
+      if (looksUp(server) && (!outOfRotation.contains(i) || ejected.contains(server.instance))) {
+        samples.put(server.instance, sample);
       }
     }
-    turn += requests;
-    sent += requests;
-    failed += used == 0 ? requests : 0;
-    servedAt = used == 0 ? servedAt : now;
+    ended += unserved;
+    failed += unserved;
+    servedAt = listening.isEmpty() ? servedAt : now;
     if (hasLostCounters) {
       hasLostCounters = false;
       samples.replaceAll((instance, one) -> new Sample(RequestCounts.NONE, one.open(), one.open()));
     }
-    if (isSampled && (turn > 0 || !isPoisson)) { // A backend that was never used is not sampled.
-      traffic.record(samples, 0, isEjecting, now).forEach(one -> suspects.add(one.node()));
+    if (isSampled && (sent > 0 || !hasClients)) { // A backend that was never used is not sampled.
+      traffic.record(samples, unserved, isEjecting, now).forEach(one -> suspects.add(one.node()));
       onStep.accept(traffic, List.copyOf(samples.keySet()));
     }
+    unserved = 0;
   }
 
-  private Sample refuse(Server server, int requests, boolean hasPeer) {
-    int aborted = server.open();
-    int moved = hasPeer ? requests : 0;
-    server.clear();
-    failed += aborted;
-    return new Sample(new RequestCounts(0, aborted + requests - moved, moved, 0), requests, 0);
+  /** Gives each instance the same share of the requests. */
+  private void spread(int requests) {
+    findTargets();
+    Set<Instance> ejected = traffic.ejected();
+    int used = listening.size();
+    int position = 0;
+    for (int i = 0; i < servers.size(); i++) {
+      if (position < used && listening.get(position) == i) {
+        int extra = Math.floorMod(position++ - turn, used) < requests % used ? 1 : 0;
+        serve(i, requests / used + extra);
+      } else if (ejected.contains(instance(i))) {
+        serve(i, 0);
+      }
+    }
+    turn += requests;
+    sent += requests;
+    unserved += used == 0 ? requests : 0;
   }
 
-  private Sample serve(int instance, int requests, double seconds) {
+  private void serve(int instance, int requests) {
     Server server = servers.get(instance);
-    server.acceptedAt = now;
-    if (!capacities.isEmpty()) {
-      return takeSent(server);
-    }
-    recent.merge(server.instance, requests, Integer::sum);
     int hung = some(requests, hangs.applyAsDouble(instance));
-    server.hanging.addAll(Collections.nCopies(hung, now + SERVER_TIMEOUT));
     int slow = binomial(requests - hung, delays.applyAsDouble(instance));
-    server.delayed.addAll(Collections.nCopies(slow, now + delaySeconds * SECOND));
-    int ended =
-        finish(server, requests - hung - slow, latency.applyAsDouble(instance) / seconds)
-            + expire(server.delayed, now);
-    int bad = binomial(ended, errors.applyAsDouble(instance));
-    int rejected = some(ended - bad, rejections.applyAsDouble(instance));
-    int timeouts = expire(server.hanging, now);
-    failed += bad + timeouts;
-    return new Sample(
-        new RequestCounts(ended - bad, bad + timeouts, 0, 0, rejected, 0, 0),
-        requests,
-        server.open());
-  }
-
-  /** Returns how many ordinary requests end, given their mean duration in sample intervals. */
-  private int finish(Server server, int arrivals, double duration) {
-    int all = server.running + arrivals;
-    double survival = Math.exp(-1 / duration);
-    server.running = some(server.running, survival) + some(arrivals, duration * (1 - survival));
-    return all - server.running;
-  }
-
-  private static int expire(Deque<Long> open, long time) {
-    int ended = 0;
-    for (; !open.isEmpty() && open.element() <= time; ended++) {
-      open.remove();
-    }
-    return ended;
-  }
-
-  private int poisson(double mean) {
-    if (mean > 50) {
-      return (int) Math.max(0, Math.round(random.nextGaussian(mean, Math.sqrt(mean))));
-    }
-    int count = 0;
-    for (double time = random.nextExponential(); time < mean; time += random.nextExponential()) {
-      count++;
-    }
-    return count;
+    server.open.addAll(
+        Collections.nCopies(hung, new Response(Outcome.FAILED, now + SERVER_TIMEOUT)));
+    server.open.addAll(
+        Collections.nCopies(slow, new Response(Outcome.OK, now + delaySeconds * SECOND)));
+    int unused = server.openAt(now);
+    int responses = server.succeeded + requests - hung - slow;
+    int bad = binomial(responses, errors.applyAsDouble(instance));
+    server.started += requests;
+    server.succeeded = responses - bad;
+    server.errors += bad;
   }
 
   /** Like {@link #binomial}, but an impossible event draws no random number. */

@@ -2,6 +2,8 @@ package io.github.serfhandler.haproxy.traffic;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
+import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Outcome;
+import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Response;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -19,10 +21,10 @@ public final class SimulatedCapacity {
     COLLAPSE
   }
 
-  static final long REJECTED = -1;
+  private static final long REJECTED = -1;
 
   /** The load balancer's timeout for a response, in nanoseconds. */
-  final long timeout;
+  private final long timeout;
 
   private final long cost;
   private final Excess excess;
@@ -39,8 +41,22 @@ public final class SimulatedCapacity {
     return IntStream.of(rates).mapToObj(rate -> new SimulatedCapacity(rate, excess, 50)).toList();
   }
 
+  /** Returns the response to a request that takes {@code latency} nanoseconds after its turn. */
+  public Response respond(long time, Outcome outcome, long latency) {
+    long wait = admit(time);
+    if (wait == REJECTED) {
+      return new Response(Outcome.FAILED, time);
+    }
+    return wait + latency > timeout ? hang(time) : new Response(outcome, time + wait + latency);
+  }
+
+  /** Returns the load balancer's response to a request that the application never completes. */
+  public Response hang(long time) {
+    return new Response(Outcome.FAILED, time + timeout);
+  }
+
   /** Returns the nanoseconds until the response to a request, or {@link #REJECTED}. */
-  long admit(long time) {
+  private long admit(long time) {
     long wait = Math.max(0, busyUntil - time) + cost;
     long limit =
         switch (excess) {

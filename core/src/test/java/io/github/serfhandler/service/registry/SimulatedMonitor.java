@@ -15,6 +15,10 @@ public final class SimulatedMonitor {
   private static final CheckResult PASSED = CheckResult.of(HealthStatus.PASSING, "200");
   private static final CheckResult REFUSED =
       new CheckResult(HealthStatus.CRITICAL, "connection refused", "", CheckResult.Cause.REFUSED);
+  private static final CheckResult FAILED = CheckResult.of(HealthStatus.CRITICAL, "500");
+
+  /** Whether the checks fail even if their port is open. */
+  public boolean isFailing;
 
   public final LocalServices services;
   private ServiceTags tags;
@@ -43,14 +47,15 @@ public final class SimulatedMonitor {
    */
   public Map<String, String> step(IntPredicate isOpen) {
     for (Registration one : services.checked()) {
-      if (one.service.checks().get(0).isActive()) {
+      if (one.service.checks().stream().anyMatch(check -> check.isActive())) {
         services.checkLoop().seePort(one, isOpen.test(one.service.port()));
       }
     }
     if (isChanged || services.checkLoop().remaining() <= 0) {
       for (CheckTracker check : services.checkLoop().start()) {
         int port = services.service(check.serviceId).orElseThrow().service().port();
-        services.checkLoop().finish(check, isOpen.test(port) ? PASSED : REFUSED);
+        CheckResult response = isFailing ? FAILED : PASSED;
+        services.checkLoop().finish(check, isOpen.test(port) ? response : REFUSED);
       }
     }
     if (isChanged || services.planIn() <= 0) {
