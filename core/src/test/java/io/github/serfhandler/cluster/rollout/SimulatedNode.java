@@ -173,7 +173,7 @@ class SimulatedNode {
   /** Runs the node's periodic work. Called once per simulated second. */
   void tick() {
     NodeEffects.Observation seen = observe();
-    giveBack(participant.observe(seen.effects(), seen.reason(), cluster.now));
+    giveBack(participant.observe(seen, cluster.now));
     giveBack(participant.due(cluster.now));
   }
 
