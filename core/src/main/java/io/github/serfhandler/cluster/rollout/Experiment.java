@@ -40,7 +40,7 @@ final class Experiment {
   /** When the subject was last told to change its version. */
   private long changedAt;
 
-  /** How long after the start of its batch the symptom led to the experiment. */
+  /** How long after the start of the subject's batch the symptom led to the experiment. */
   private long onsetNanos;
 
   /** When the checks last gave no reason for an experiment. */
@@ -103,7 +103,10 @@ final class Experiment {
             .allMatch(service -> affected.contains(service) && !unchanged(service).isEmpty());
   }
 
-  private List<Peer> unchanged(String service) {
+  /** Returns whether a service of an updated node has had no instance in rotation. */
+boolean isBlind() { return peers.all().stream().filter(peer -> peer.isOffered).flatMap(peer -> peer.down.stream()).anyMatch(service -> peers.serving(service).isEmpty()); }
+
+private List<Peer> unchanged(String service) {
     return peers.serving(service).stream()
         .filter(peer -> !peer.isOffered || peer.equals(control()))
         .toList();
@@ -120,7 +123,8 @@ final class Experiment {
       symptom = found;
       hasHelped = true;
       changedAt = now;
-      onsetNanos = Math.min(timeoutNanos, now - rollout.startedAt());
+      Long offeredAt = subject == null ? null : subject.offeredAt;
+onsetNanos = offeredAt == null ? timeoutNanos : Math.min(2 * timeoutNanos, now - offeredAt);
     } else if (!isRestaged) {
       hasHelped &= !isControlSettled();
     } else if (hasHelped) {

@@ -52,6 +52,9 @@ final class Peers {
     /** Whether the node may have staged the version. */
     boolean isOffered;
 
+/** When its batch began; null if another coordinator began it. */
+@Nullable Long offeredAt;
+
     /**
      * When the version was offered to the node, or when the node was last heard from after that.
      */
@@ -162,10 +165,10 @@ final class Peers {
     int count = 0;
     int lost = 0;
     for (Peer peer : updated) {
-      if (peer.served.equals(gone.served) || !Collections.disjoint(peer.served, gone.served)) {
+      if (hasLeft(peer) || gone.served.isEmpty() || !Collections.disjoint(peer.served, gone.served)) {
         count++;
         lost += hasLeft(peer) ? 1 : 0;
-        if (lost > 1 && 2 * lost >= count) {
+        if (lost > 1 && 2 * lost > count) {
           return true;
         }
       }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
+import java.util.stream.IntStream;
 import io.github.serfhandler.cluster.rollout.LoadBalancers.Batch;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Options;
 import io.github.serfhandler.config.Update;
@@ -36,7 +37,7 @@ import java.util.stream.Stream;
  * after its start passes after those 20 s, and one that stays slow is rolled back after two
  * minutes.
  *
- * <p>Only a comparison with other instances can blame the version. Any other regression is
+ * <p>Only a comparison with other instances can blame the version, unless a service's only earlier batch passed without any request. Any other regression is
  * inconclusive: it delays the batch likewise, and starts an {@link Experiment} unless instances
  * without the version suffer alike.
  */
@@ -62,7 +63,10 @@ final class RequestGate {
   private final Map<Integer, FailureRate> seen = new HashMap<>();
   private final Map<Integer, List<String>> idle = new HashMap<>();
 
-  /** The summed requests of each suspicious service up to the end of a possible burst of errors. */
+  /** The first batch in which each service had requests at an updated instance. */
+private final Map<String, Integer> testedIn = new HashMap<>();
+
+/** The summed requests of each suspicious service up to the end of a possible burst of errors. */
   private final Map<String, FailureRate> bursts = new HashMap<>();
 
   /** The last known past of each service, which a load balancer loses if its daemon restarts. */
@@ -77,6 +81,9 @@ final class RequestGate {
   private final Map<Integer, List<String>> gaps = new TreeMap<>();
 
   private Batch batch = new Batch(0, List.of(), 0);
+
+/** Whether an outage from before the update continues, and would hide a fault. */
+boolean isBlind;
 
   RequestGate(LoadBalancers balancers, Options options) {
     this.balancers = balancers;
@@ -138,7 +145,7 @@ final class RequestGate {
                 .mapToLong(node -> healthyAt.getOrDefault(node, now) - now)
                 .reduce(batch.stagedAt - now, Math::max);
     balancers.poll(update, RequestQuery.Phase.CURRENT);
-    lastDoubts = doubts;
+    lastDoubts = doubts; isBlind = false;
     doubts = new HashMap<>();
     return new Round(rollout, now).judge();
   }
@@ -194,9 +201,7 @@ final class RequestGate {
     private void findIdle() {
       Set<String> aliases = new HashSet<>();
       reports.values().forEach(report -> aliases.addAll(report.idle()));
-      sums.values().stream()
-          .filter(sum -> !sum.warm().isEmpty())
-          .forEach(sum -> aliases.remove(TrafficQuery.alias(sum.service())));
+      for (RequestReport sum : sums.values()) { if (!sum.warm().isEmpty()) { aliases.remove(TrafficQuery.alias(sum.service())); testedIn.putIfAbsent(sum.service(), batch.number); } }
       List<String> services =
           rollout
               .services(batch.nodes)
@@ -223,17 +228,24 @@ final class RequestGate {
     private void judgeRegression(String balancer, Regression one) {
       // The more load balancers there are, the more often one of them sees a rise by chance.
       double evidence = one.evidence() - Math.log(reports.size());
-      boolean isLate =
-          evidence >= Effect.WEAK
-              && hasExpired(one.service(), one.effect(), options.timeout().toNanos());
-      if (one.isCertain() || (isLate && evidence >= Effect.STRONG)) {
-        decide(one, List.of(balancer), isLate);
-      }
-    }
+      if (evidence < Effect.WEAK) { return; }
+boolean isLate = hasExpired(one.service(), one.effect(), options.timeout().toNanos());
+// A cold start may take the whole timeout. Otherwise half of it is left for an experiment.
+long age = one.effect() == Effect.SLOW ? 0 : age(one.service(), one.effect());
+boolean isDue = isLate || (!one.isCompared() && age >= options.timeout().toNanos() / 2);
+if (one.isCertain() || (isDue && evidence >= Effect.STRONG) || (wasIdle(one) && age >= BURST_NANOS && evidence >= Effect.CERTAIN)) { decide(one, List.of(balancer), isLate); }
+}
+
+private boolean wasIdle(Regression one) { return !one.isServiceWide() && isUntested(one.service()); }
+
+/** Returns whether the only earlier batch of a service has passed without requests. */
+private boolean isUntested(String service) {
+return testedIn.getOrDefault(service, batch.number) == batch.number && IntStream.range(1, batch.number).filter(number -> idle(number).contains(service)).count() == 1;
+}
 
     private void decide(Regression one, List<String> observers, boolean isLate) {
       String symptom = describe(observers, one.describe(), one.service(), one.effect());
-      if (one.isCompared()) {
+      if (one.isCompared() || wasIdle(one)) {
         rollout.failOn(node(one.node()), symptom);
       } else if (isLate) {
         rollout.failInconclusive(symptom);
@@ -242,8 +254,7 @@ final class RequestGate {
             0,
             "inconclusive, because requests to %s also fail without the new version; waiting for them to recover"
                 .formatted(one.service()));
-      } else {
-        rollout.experiment().investigate(rollout, node(one.node()), symptom, now);
+      } else if (isWarm() && age(one.service(), one.effect()) >= BURST_NANOS) { rollout.experiment().investigate(rollout, node(one.node()), symptom, now);
       }
     }
 
@@ -267,7 +278,11 @@ final class RequestGate {
                           .anyMatch(it -> it.service().equals(service)))
               .map(Map.Entry::getKey)
               .toList();
-      State state = sum.worst().state();
+      if (sum.past().share() > 0.5 && sum.warm().share() > 0.5) {
+isBlind = true;
+unverified.add("most requests to %s failed both before and after the update".formatted(service));
+}
+State state = sum.worst().state();
       boolean failedInWarmUp =
           sum.warm().total() < MIN_REQUESTS && sum.seen().evidenceAbove(sum.past()) >= Effect.WEAK;
       boolean isOverdue =
@@ -298,7 +313,7 @@ final class RequestGate {
                       one ->
                           one.service().equals(service)
                               && one.effect() == Effect.ERRORS
-                              && !one.isServiceWide());
+                              && (one.isCompared() || sum.others().isEmpty()));
       double evidence =
           isComplete && isRecent ? Effect.ERRORS.evidence(sum.warm(), past, sum.others()) : 0;
       FailureRate burst = bursts.remove(service);
@@ -328,9 +343,8 @@ final class RequestGate {
 
     /** Records a doubt, and returns how long it has lasted since the warm-up. */
     private long age(String service, Effect effect) {
-      return now
-          - doubts.computeIfAbsent(
-              service + " " + effect, key -> isWarm() ? lastDoubts.getOrDefault(key, now) : now);
+      boolean counts = isWarm() || isUntested(service);
+return now - doubts.computeIfAbsent(service + " " + effect, key -> counts ? lastDoubts.getOrDefault(key, now) : now);
     }
 
     /** Delays the batch for a doubt until a limit, and returns whether the limit has expired. */

@@ -208,7 +208,7 @@ public final class RolloutParticipant {
       }
       listen(query, now);
       if (query.window().rollsBack(last.position())
-          || (query.window().isRollback() && healthySince == null)) {
+          || (query.window().aborts() && healthySince == null)) {
         reason = "";
         rollbackBatch = query.batch();
         // A manual abort does not know the content, so it is sent as a deletion.

@@ -357,7 +357,8 @@ public final class RolloutQueue implements AutoCloseable {
             : RollbackMarker.above(replica.store(), changeSet(free).asUpdate(number));
     RolloutCoordinator coordinator =
         RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst);
-    // The previous coordinator may have stopped during the rollback.
+    coordinator.needsRecovery = wasInconclusive(free);
+// The previous coordinator may have stopped during the rollback.
     verdict.ifPresent(known -> coordinator.rollout().failAgain(known.reason()));
     return new Running(free, coordinator);
   }
@@ -401,9 +402,11 @@ public final class RolloutQueue implements AutoCloseable {
     return waiting.remove(wanted.update.key(), wanted);
   }
 
-  private synchronized Optional<FailureKind> outcome(Running now) {
-    Retry retry = retries.get(now.coordinator.update().key().product());
-    boolean isRepeated = retry != null && retry.inconclusive.equals(now.wanted);
+  private synchronized boolean wasInconclusive(List<QueuedUpdate> set) {
+Retry retry = retries.get(set.get(0).update.key().product());
+return retry != null && retry.inconclusive.equals(set); }
+
+private static Optional<FailureKind> outcome(Running now) { boolean isRepeated = now.coordinator.needsRecovery;
     return now.coordinator
         .rollout()
         .end()

@@ -1,5 +1,6 @@
 package io.github.serfhandler.haproxy.traffic;
 
+import java.util.function.BiFunction;
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
 import java.util.Collection;
@@ -39,14 +40,14 @@ final class Baseline {
   /** Whether errors from before the update have ended by themselves. */
   private boolean hasRecovered;
 
-  private final long start;
+  final long start;
 
   private final Set<String> outliers = new HashSet<>();
   private final Map<String, Past> nodes = new HashMap<>();
 
   Baseline(Collection<InstanceTraffic> instances, RequestHistory results, long start) {
     this.start = start;
-    clients = before(seconds -> results.between(start - seconds * SECOND, start));
+    clients = before(results::between, start);
     instances.stream()
         .filter(one -> one.wasOutlierAt(start))
         .forEach(one -> outliers.add(one.alias()));
@@ -78,7 +79,13 @@ final class Baseline {
     return past;
   }
 
-  /** Replaces the past once instances without the version show that it no longer applies. */
+  /** Returns the requests a second that some instances got before the first batch. */
+double requestRate(List<InstanceTraffic> instances) { return sum(instances, start - 60 * SECOND, start).completed().total() / 60.0; }
+
+/** Returns whether the service was already failing, so that its error rate is not steady. */
+boolean wasFailing() { return !outliers.isEmpty() || clients.forClients().isFarAbove(FailureRate.NONE); }
+
+/** Replaces the past once instances without the version show that it no longer applies. */
   void refresh(List<InstanceTraffic> unchanged, long now) {
     RequestCounts recent = sum(unchanged, now - 9 * SECOND, now);
     if (isBetter(recent, service) && isBetter(recent, before(unchanged, start))) {
@@ -114,13 +121,15 @@ final class Baseline {
   }
 
   private static RequestCounts before(List<InstanceTraffic> instances, long end) {
-    return before(seconds -> sum(instances, end - seconds * SECOND, end));
+    return before((from, to) -> sum(instances, from, to), end);
   }
 
   /** Prefers a shorter period if failures began or ended in it, which the average would hide. */
-  private static RequestCounts before(Function<Integer, RequestCounts> last) {
+  private static RequestCounts before(BiFunction<Long, Long, RequestCounts> between, long stagedAt) {
+long end = stagedAt - SECOND; // A node can get the version before its load balancer is told.
+
     return RequestReport.PAST_SECONDS.stream()
-        .map(last)
+        .map(seconds -> between.apply(end - seconds * SECOND, end))
         .reduce((longer, recent) -> differs(recent, longer.minus(recent)) ? recent : longer)
         .orElseThrow();
   }
@@ -129,8 +138,7 @@ final class Baseline {
     return isBetter(recent, earlier)
         || isBetter(earlier, recent)
         || (recent.completed().failed() > 1
-            && Effect.ERRORS.evidence(recent.completed(), earlier.completed(), FailureRate.NONE)
-                >= DIFFERENT);
+            && Effect.ERRORS.evidence(recent.completed(), earlier.completed(), FailureRate.NONE) >= (earlier.completed().share() > 0.5 ? Effect.WEAK : DIFFERENT));
   }
 
   static RequestCounts sum(List<InstanceTraffic> instances, long begin, long end) {

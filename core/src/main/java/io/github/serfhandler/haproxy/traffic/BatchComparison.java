@@ -45,7 +45,8 @@ import java.util.stream.IntStream;
 final class BatchComparison {
   private static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60, 120);
 
-  private static final int BYPASS_SAMPLES = 1;
+  /** With this factor of additional load, errors may come from the load. */
+private static final double MORE_LOAD = 1.2;
 
 // How many seconds an effect must last to be certain.
   private static final int LARGE_RISE_SECONDS = 3;
@@ -122,8 +123,7 @@ final class BatchComparison {
         .forEach(
             (node, own) -> {
               Batch batch = batches.get(node);
-              if (batch != null) {
-                add(node, own, batch, query.times().phase());
+              if (query.times().phase() == RequestQuery.Phase.ROLLED_BACK && (batch != null || node.equals(query.control()))) { own.forEach(one -> one.forgetSince(baseline.start)); } else if (batch != null) { add(node, own, batch);
               } else if (!baseline.wasOutlier(node)
                   && own.stream().noneMatch(InstanceTraffic::isOutlier)) {
                 unchanged.instances.addAll(own);
@@ -142,12 +142,11 @@ final class BatchComparison {
   }
 
   private void add(
-      String node, List<InstanceTraffic> instances, Batch batch, RequestQuery.Phase phase) {
+      String node, List<InstanceTraffic> instances, Batch batch) {
     UpdatedNode times =
         new UpdatedNode(
             TimeUnit.NANOSECONDS.toMillis(now - batch.stagedAt),
-            TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt),
-            phase);
+            TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt), RequestQuery.Phase.CURRENT);
     Baseline.Past past = baseline.of(node, instances, batch.stagedAt);
     instances.forEach(one -> one.follow(times, now));
     // Earlier requests may have reached the old version, and a sample covers a second.
@@ -177,7 +176,7 @@ final class BatchComparison {
       RequestCounts recent =
           one.history.between(one.lastVerdictAt - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt);
       Effect effect =
-          one.isHanging || recent.unanswered() > recent.completed().failed()
+          one.isHanging || recent.unanswered() > recent.completed().failed() || (one.wasUnanswered && recent.completed().failed() == 0)
               ? Effect.SLOW
               : Effect.ERRORS;
       if (accepted.contains(service, effect)) {
@@ -243,9 +242,9 @@ void shareClients(boolean hasControl) {
 if (updated.isEmpty() || age(current) < 0) { return; }
 Group first = updated.firstEntry().getValue();
 if (hasControl) {
-if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) { first.instances.get(0).bypasses = BYPASS_SAMPLES; }
-} else if (served.equals(RequestCounts.NONE) && !first.latest.equals(RequestCounts.NONE) && unchanged.instances.stream().filter(one -> one.isUsable).map(InstanceTraffic::alias).distinct().count() == 1) {
-unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
+if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) { first.instances.get(0).isBypassWanted = true; }
+} else if (served.equals(RequestCounts.NONE) && !first.latest.equals(RequestCounts.NONE) && usable(List.of(unchanged)).stream().map(InstanceTraffic::alias).distinct().count() == 1) {
+unchanged.instances.forEach(one -> one.isBypassWanted = true);
 }
 }
 
@@ -270,16 +269,7 @@ unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
     for (Batch batch : updated.keySet()) {
       List<Group> later = new ArrayList<>(updated.tailMap(batch, false).values());
       later.add(unchanged);
-      List<Group> own = List.copyOf(updated.headMap(batch, true).values());
-      Comparison comparison = new Comparison(effect, own, later);
-      comparison.wasIdle =
-          current.stagedAt - batch.warmAt > 0
-              && own.stream()
-                  .allMatch(
-                      group ->
-                          Baseline.sum(group.instances, batch.warmAt, current.stagedAt)
-                              .equals(RequestCounts.NONE));
-      comparison.search(age(batch));
+      new Comparison(effect, List.copyOf(updated.headMap(batch, true).values()), later).search(age(batch));
     }
     Group batch = updated.get(current);
     if (batch != null && updated.size() > 1) {
@@ -309,7 +299,9 @@ unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
     return sum;
   }
 
-  /** The search for one effect in some instances. */
+  private static List<InstanceTraffic> usable(List<Group> groups) { return groups.stream().flatMap(group -> group.instances.stream()).filter(one -> one.isUsable).toList(); }
+
+/** The search for one effect in some instances. */
   private final class Comparison {
     private final Effect effect;
     private final List<Group> own;
@@ -319,8 +311,7 @@ unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
 
     private final FailureRate past;
 
-    /** Whether the instances passed without requests, so that their failures need no control. */
-    private boolean wasIdle;
+    
 
     Comparison(Effect effect, List<Group> own, List<Group> others) {
       this.effect = effect;
@@ -362,8 +353,10 @@ unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
         return; // An old burst would otherwise stay suspicious until the timeout.
       }
       FailureRate control = effect.rate(last(others, seconds));
-      boolean isCompared = !control.isEmpty() || wasIdle;
-      if (!isCompared && !others.isEmpty()) {
+      if (others.isEmpty() && baseline.wasFailing() && !rate.isFarAbove(past)) { return; 
+}
+boolean isCompared = !third(others, seconds, 0).isEmpty() && !(effect == Effect.ERRORS && mayBeOverloaded(seconds));
+if (control.isEmpty() && effect != Effect.ERRORS) {
         // No other instance has requests, so the last ones with the old version must do.
 
         control = effect.rate(own.get(own.size() - 1).latest);
@@ -385,19 +378,26 @@ unchanged.instances.forEach(one -> one.bypasses = BYPASS_SAMPLES);
       }
     }
 
-    private boolean isLasting(FailureRate rate, int seconds, double evidence) {
+    /** Returns whether the instances serve more requests than they used to, and than the others. */
+private boolean mayBeOverloaded(int seconds) {
+List<InstanceTraffic> instances = usable(own);
+double rate = last(own, seconds).succeeded() / (MORE_LOAD * seconds);
+return rate > baseline.requestRate(instances) && rate * seconds * usable(others).size() > (double) last(others, seconds).succeeded() * instances.size();
+}
+
+private boolean isLasting(FailureRate rate, int seconds, double evidence) {
       int needed = rate.isFarAbove(past) ? LARGE_RISE_SECONDS : SMALL_RISE_SECONDS;
       for (int i = 0; i < 3; i++) {
         FailureRate part = third(own, seconds, i);
         FailureRate control = third(others, seconds, i);
 
         // The restart of the current batch can disturb the instances that depend on it.
-        boolean isDisturbed = control.isEmpty() && !wasIdle && seconds > age(current);
+        boolean isDisturbed = control.isEmpty() && seconds > age(current);
         if (isDisturbed || !effect.isAbove(part, past) || !effect.isAbove(part, control)) {
           return false;
         }
         // Without other instances, only time tells a fault from a brief outage of a dependency.
-        needed = control.isEmpty() && !wasIdle ? UNCOMPARED_SECONDS : needed;
+        needed = control.isEmpty() ? UNCOMPARED_SECONDS : needed;
       }
       return effect == Effect.SLOW
           ? pilesUp(seconds, evidence)

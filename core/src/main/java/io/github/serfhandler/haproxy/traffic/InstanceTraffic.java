@@ -45,8 +45,8 @@ final class InstanceTraffic {
 
   boolean isEjected;
 
-/** For how many more samples a rolling update wants the sticky clients to go elsewhere. */
-int bypasses;
+/** Whether a rolling update wants sticky clients to go elsewhere for the time of one sample. */
+boolean isBypassWanted;
 
 boolean isBypassed;
 
@@ -94,7 +94,7 @@ boolean isBypassed;
     quietSince = now;
   }
 
-  void record(Sample sample, long now) { isBypassed = bypasses > 0; bypasses = Math.max(0, bypasses - 1);
+  void record(Sample sample, long now) { isBypassed = isBypassWanted; isBypassWanted = false;
     if (!isUsable) {
       isUsable = true;
       usableAt = now - 1;
@@ -130,14 +130,14 @@ boolean isBypassed;
     if (isOutlier()) {
       interrupted = new Period(firstVerdictAt, seenAt + SECOND);
     }
-    isUsable = false; isBypassed = false; bypasses = 0;
+    isUsable = false; isBypassed = false; 
     isHanging = false;
     hasLongQueue = false;
     clear();
   }
 
   /** Forgets the requests and verdicts since a change that has been rolled back. */
-  private void forgetSince(long time) {
+  void forgetSince(long time) {
     history.discardAfter(time);
     interrupted = null;
     if (isOutlier() && firstVerdictAt - time >= 0) {

@@ -112,7 +112,7 @@ public final class UpdateWatches {
                       baseline,
                       query,
                       now);
-              if (query.times().phase() != Phase.ROLLED_BACK) { comparison.shareClients(!query.control().isEmpty()); }
+              comparison.shareClients(!query.control().isEmpty());
 comparison.report().ifPresent(reports::add);
               if (comparison.isBatchIdle()) {
                 // Only the coordinator knows whether the batch runs an instance that was never

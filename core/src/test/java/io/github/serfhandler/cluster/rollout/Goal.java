@@ -55,7 +55,8 @@ enum Goal {
       case STATUS_SHOWS_FAILURES -> one.result().falseGreen().isEmpty();
       case CORRECT_CAUSES_NO_OUTAGE -> one.result().outage().isEmpty();
       case EARLY_FAULT_IS_NOT_PUBLISHED, LATE_FAULT_IS_NOT_PUBLISHED -> !one.isPublished();
-      case EARLY_FAULT_STOPS_AT_CANARY -> !one.isPublished() && one.result().harmedBatches() <= 1;
+      case EARLY_FAULT_STOPS_AT_CANARY -> // One canary that leaves is replaced.
+ !one.isPublished() && one.result().harmedBatches() <= (one.scenario().leavesWhenStopped ? 2 : 1);
     };
   }
 }

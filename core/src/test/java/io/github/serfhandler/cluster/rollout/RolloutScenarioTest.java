@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
+import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
@@ -105,7 +106,7 @@ class RolloutScenarioTest {
     scenario.reading = Reading.RELOAD_WITH_DRAIN;
     scenario.fault = Fault.ALL_ERRORS;
 
-    assertThat(repeat(12)).filteredOn(Result::isPublished).isEmpty();
+    assertThat(repeat(12)).allMatch(it -> !it.isPublished() && it.harmedBatches() == 1);
   }
 
   @Test
@@ -286,19 +287,19 @@ class RolloutScenarioTest {
   @Tag("long")
   @Test
   void randomScenariosMeetTheGoals() {
-    Long only = Long.getLong("simulation.seed");
-    long first = only == null ? Long.getLong("simulation.first", 1) : only;
-    long count = only == null ? Long.getLong("simulation.seeds", DEFAULT_SEEDS) : 1;
+    String chosen = System.getProperty("simulation.seed");
+long first = Long.getLong("simulation.first", 1);
+LongStream seeds = chosen == null ? LongStream.range(first, first + Long.getLong("simulation.seeds", DEFAULT_SEEDS)) : Stream.of(chosen.split(",")).mapToLong(Long::parseLong);
     List<Judgement> all = new ArrayList<>();
     List<AssertionError> errors = new ArrayList<>();
-    for (long seed = first; seed < first + count; seed++) {
+    for (long seed : seeds.toArray()) {
       Scenario random = Scenario.of(seed);
       // Only the command can trace what the coordinator is waiting for.
       random.isFromSource &= !Boolean.getBoolean("simulation.command");
       try {
         all.add(Judgement.of(ScenarioRun.of(random, TRACE)));
       } catch (AssertionError e) {
-        if (only != null) {
+        if (chosen != null) {
           throw e;
         }
         errors.add(e);
