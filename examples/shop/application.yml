@@ -16,6 +16,6 @@ files:
       timeout: 3m
     - config: shop/release
       path: /opt/shop/releases/release.env
-      check: [systemd-cat, -t, release, fetch-release, "http://10.0.0.1:8000", "{}"]
+      check: [fetch-release, "http://10.0.0.1:8000", "{}"]
       reload: [sh, -c, "systemctl reset-failed 'shop@*'; systemctl restart shop@web shop@rpc"]
       timeout: 3m

@@ -122,7 +122,7 @@ check_new_machine() {
 check_earlier_release() {
   begin_step 'return to the earlier release while the download server and a machine are down'
   must machines shutdown app3
-  must follow lb1 "$deployment_page" 'Return to an earlier release'
+  must follow lb1 "$deployment_page" 'Return to an earlier release' 's/--to=12/--to=1/'
   price=$((price - 1))
   expect_price "$price"
   start_downloads
