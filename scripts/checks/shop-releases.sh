@@ -86,11 +86,10 @@ check_broken_release() { # NAME SED_SCRIPT CLIENT_THAT_MAY_FAIL...
 
 check_crashing_release() { check_broken_release crashing 's/^import os/import absent/'; }
 
-# The health check passes. The failed requests keep status from being green for a minute.
+# The health check of this release passes.
 check_failing_release() {
-  green_seconds=$((green_seconds + 70))
+  allow_warning
   check_broken_release failing 's/^    session = .*/    raise web.HTTPInternalServerError()/' web
-  green_seconds=$((green_seconds - 70))
 }
 
 # Makes all releases a month old, including the running one, and adds one that is not in use.
