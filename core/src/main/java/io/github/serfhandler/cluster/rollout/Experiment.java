@@ -104,9 +104,14 @@ final class Experiment {
   }
 
   /** Returns whether a service of an updated node has had no instance in rotation. */
-boolean isBlind() { return peers.all().stream().filter(peer -> peer.isOffered).flatMap(peer -> peer.down.stream()).anyMatch(service -> peers.serving(service).isEmpty()); }
+  boolean isBlind() {
+    return peers.all().stream()
+        .filter(peer -> peer.isOffered)
+        .flatMap(peer -> peer.down.stream())
+        .anyMatch(service -> peers.serving(service).isEmpty());
+  }
 
-private List<Peer> unchanged(String service) {
+  private List<Peer> unchanged(String service) {
     return peers.serving(service).stream()
         .filter(peer -> !peer.isOffered || peer.equals(control()))
         .toList();
@@ -119,12 +124,17 @@ private List<Peer> unchanged(String service) {
    */
   void investigate(Rollout rollout, String node, String found, long now) {
     if (subject == null) {
-      subject = peers.get(node);
+      Peer peer = Objects.requireNonNull(peers.get(node));
+      subject = peer;
       symptom = found;
-      hasHelped = true;
+      // If other updated instances recover too, the rollback cannot be the reason.
+      hasHelped =
+          peer.served.isEmpty()
+              || peer.served.stream()
+                  .anyMatch(service -> unchanged(service).equals(peers.serving(service)));
       changedAt = now;
-      Long offeredAt = subject == null ? null : subject.offeredAt;
-onsetNanos = offeredAt == null ? timeoutNanos : Math.min(2 * timeoutNanos, now - offeredAt);
+      onsetNanos =
+          peer.offeredAt == null ? timeoutNanos : Math.min(2 * timeoutNanos, now - peer.offeredAt);
     } else if (!isRestaged) {
       hasHelped &= !isControlSettled();
     } else if (hasHelped) {

@@ -133,7 +133,8 @@ public final class NodeEffects {
     private final String key;
     private final Baseline baseline;
     private final HealthGate gate;
-    private boolean isDone; private boolean isUndone;
+    private boolean isDone;
+    private boolean isUndone;
     private boolean isUsed;
     private boolean wasRead;
 
@@ -154,7 +155,8 @@ public final class NodeEffects {
      * Records that the change was rolled back. Whatever it broke still counts as a failure until it
      * recovers, because it is out of rotation until then.
      */
-    void undone() { isUndone = true;
+    void undone() {
+      isUndone = true;
       isDone = false;
       gate.rolledBack();
     }
@@ -193,7 +195,7 @@ public final class NodeEffects {
       // for other changes in the cluster.
       Progress progress = isDone ? Progress.DONE : files.progress(key);
       // After the rollback of a first version, files wait for a key that does not exist.
-return progress.isDone() || (isUndone ? progress.isStuck() : progress.hasFailed())
+      return progress.isDone() || (isUndone ? progress.isStuck() : progress.hasFailed())
           ? Optional.empty()
           : Optional.of(progress.reason());
     }
@@ -222,7 +224,7 @@ return progress.isDone() || (isUndone ? progress.isStuck() : progress.hasFailed(
       HealthGate.Result result = gate.result(isUsed || wasRead);
       if (result.reason().isEmpty()) {
         String doubt = unverifiableService(name -> !baseline.instances().containsKey(name));
-return new Observation(Effects.WORK, progress.hasFailed() ? progress.reason() : doubt);
+        return new Observation(Effects.WORK, progress.hasFailed() ? progress.reason() : doubt);
       }
       return new Observation(
           result.isFailure() ? Effects.FAILED : Effects.PENDING,

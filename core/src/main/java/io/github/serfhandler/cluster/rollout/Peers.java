@@ -52,8 +52,8 @@ final class Peers {
     /** Whether the node may have staged the version. */
     boolean isOffered;
 
-/** When its batch began; null if another coordinator began it. */
-@Nullable Long offeredAt;
+    /** When its batch began; null if another coordinator began it. */
+    @Nullable Long offeredAt;
 
     /**
      * When the version was offered to the node, or when the node was last heard from after that.
@@ -117,6 +117,8 @@ final class Peers {
   /** Selects the nodes that are known to get requests. */
   Predicate<String> hasTraffic = node -> false;
 
+  private long unchangedDepartures;
+
   Peers(Key key) {
     this.key = key;
   }
@@ -142,6 +144,8 @@ final class Peers {
       }
     }
     // The other nodes have left gracefully and roll the version back by themselves.
+    unchangedDepartures +=
+        all.values().stream().filter(peer -> !peer.isOffered && !names.contains(peer.name)).count();
     all.keySet().retainAll(names);
   }
 
@@ -156,19 +160,22 @@ final class Peers {
   /**
    * Returns whether the version may have made a node leave, and must not reach further ones. That
    * applies if the node had not passed the gate and its service has no instance to spare, or if
-   * half of the instances that were updated first have left, and at least two. A scale-in, in
-   * contrast, does not follow the update order.
+   * most of the instances that were updated first have left, and at least two. A scale-in, in
+   * contrast, also removes many nodes without the version.
    *
    * @param updated the nodes that have staged the version, in that order
    */
   boolean isLossTooLarge(Peer gone, boolean hadPassed, Collection<Peer> updated) {
+    boolean isScaleIn = BatchPlanner.UNAVAILABLE_DIVISOR * unchangedDepartures > all.size();
     int count = 0;
     int lost = 0;
     for (Peer peer : updated) {
-      if (hasLeft(peer) || gone.served.isEmpty() || !Collections.disjoint(peer.served, gone.served)) {
+      if (hasLeft(peer)
+          || gone.served.isEmpty()
+          || !Collections.disjoint(peer.served, gone.served)) {
         count++;
         lost += hasLeft(peer) ? 1 : 0;
-        if (lost > 1 && 2 * lost > count) {
+        if (lost > 1 && 2 * lost > count && !isScaleIn) {
           return true;
         }
       }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster.rollout;
 
-import java.util.stream.IntStream;
 import io.github.serfhandler.cluster.rollout.LoadBalancers.Batch;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Options;
 import io.github.serfhandler.config.Update;
@@ -25,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -37,9 +37,9 @@ import java.util.stream.Stream;
  * after its start passes after those 20 s, and one that stays slow is rolled back after two
  * minutes.
  *
- * <p>Only a comparison with other instances can blame the version, unless a service's only earlier batch passed without any request. Any other regression is
- * inconclusive: it delays the batch likewise, and starts an {@link Experiment} unless instances
- * without the version suffer alike.
+ * <p>Only a comparison with other instances can blame the version, unless a service's only earlier
+ * batch passed without any request. Any other regression is inconclusive: it delays the batch
+ * likewise, and starts an {@link Experiment} unless instances without the version suffer alike.
  */
 final class RequestGate {
   /** How long an ejected or silent instance may take to serve requests. */
@@ -64,9 +64,9 @@ final class RequestGate {
   private final Map<Integer, List<String>> idle = new HashMap<>();
 
   /** The first batch in which each service had requests at an updated instance. */
-private final Map<String, Integer> testedIn = new HashMap<>();
+  private final Map<String, Integer> testedIn = new HashMap<>();
 
-/** The summed requests of each suspicious service up to the end of a possible burst of errors. */
+  /** The summed requests of each suspicious service up to the end of a possible burst of errors. */
   private final Map<String, FailureRate> bursts = new HashMap<>();
 
   /** The last known past of each service, which a load balancer loses if its daemon restarts. */
@@ -82,8 +82,8 @@ private final Map<String, Integer> testedIn = new HashMap<>();
 
   private Batch batch = new Batch(0, List.of(), 0);
 
-/** Whether an outage from before the update continues, and would hide a fault. */
-boolean isBlind;
+  /** Whether an outage from before the update continues, and would hide a fault. */
+  boolean isBlind;
 
   RequestGate(LoadBalancers balancers, Options options) {
     this.balancers = balancers;
@@ -145,7 +145,8 @@ boolean isBlind;
                 .mapToLong(node -> healthyAt.getOrDefault(node, now) - now)
                 .reduce(batch.stagedAt - now, Math::max);
     balancers.poll(update, RequestQuery.Phase.CURRENT);
-    lastDoubts = doubts; isBlind = false;
+    lastDoubts = doubts;
+    isBlind = false;
     doubts = new HashMap<>();
     return new Round(rollout, now).judge();
   }
@@ -201,7 +202,12 @@ boolean isBlind;
     private void findIdle() {
       Set<String> aliases = new HashSet<>();
       reports.values().forEach(report -> aliases.addAll(report.idle()));
-      for (RequestReport sum : sums.values()) { if (!sum.warm().isEmpty()) { aliases.remove(TrafficQuery.alias(sum.service())); testedIn.putIfAbsent(sum.service(), batch.number); } }
+      for (RequestReport sum : sums.values()) {
+        if (!sum.warm().isEmpty()) {
+          aliases.remove(TrafficQuery.alias(sum.service()));
+          testedIn.putIfAbsent(sum.service(), batch.number);
+        }
+      }
       List<String> services =
           rollout
               .services(batch.nodes)
@@ -228,24 +234,41 @@ boolean isBlind;
     private void judgeRegression(String balancer, Regression one) {
       // The more load balancers there are, the more often one of them sees a rise by chance.
       double evidence = one.evidence() - Math.log(reports.size());
-      if (evidence < Effect.WEAK) { return; }
-boolean isLate = hasExpired(one.service(), one.effect(), options.timeout().toNanos());
-// A cold start may take the whole timeout. Otherwise half of it is left for an experiment.
-long age = one.effect() == Effect.SLOW ? 0 : age(one.service(), one.effect());
-boolean isDue = isLate || (!one.isCompared() && age >= options.timeout().toNanos() / 2);
-if (one.isCertain() || (isDue && evidence >= Effect.STRONG) || (wasIdle(one) && age >= BURST_NANOS && evidence >= Effect.CERTAIN)) { decide(one, List.of(balancer), isLate); }
-}
+      if (evidence < Effect.WEAK) {
+        return;
+      }
+      boolean isLate = hasExpired(one.service(), one.effect(), options.timeout().toNanos());
+      // A cold start may take the whole timeout. Otherwise half of it is left for an experiment.
+      long age = one.effect() == Effect.SLOW ? 0 : age(one.service(), one.effect());
+      boolean isDue = isLate || (!one.isCompared() && age >= options.timeout().toNanos() / 2);
+      if (one.isCertain()
+          || (isDue && evidence >= Effect.STRONG)
+          || (wasIdle(one) && age >= BURST_NANOS && evidence >= Effect.CERTAIN)) {
+        decide(one, List.of(balancer), isLate);
+      }
+    }
 
-private boolean wasIdle(Regression one) { return !one.isServiceWide() && isUntested(one.service()); }
+    private boolean wasIdle(Regression one) {
+      return !one.isServiceWide()
+          && !one.past().isFarAbove(FailureRate.NONE)
+          && isUntested(one.service());
+    }
 
-/** Returns whether the only earlier batch of a service has passed without requests. */
-private boolean isUntested(String service) {
-return testedIn.getOrDefault(service, batch.number) == batch.number && IntStream.range(1, batch.number).filter(number -> idle(number).contains(service)).count() == 1;
-}
+    /** Returns whether the only earlier batch of a service has passed without requests. */
+    private boolean isUntested(String service) {
+      return testedIn.getOrDefault(service, batch.number) == batch.number
+          && IntStream.range(1, batch.number)
+                  .filter(number -> idle(number).contains(service))
+                  .count()
+              == 1;
+    }
 
     private void decide(Regression one, List<String> observers, boolean isLate) {
       String symptom = describe(observers, one.describe(), one.service(), one.effect());
-      if (one.isCompared() || wasIdle(one)) {
+      // Weak evidence against the batch arises by chance during a long outage.
+      boolean isConvincing =
+          !affected().contains(one.service()) || one.evidence() >= Effect.CERTAIN;
+      if ((one.isCompared() && isConvincing) || wasIdle(one)) {
         rollout.failOn(node(one.node()), symptom);
       } else if (isLate) {
         rollout.failInconclusive(symptom);
@@ -254,7 +277,8 @@ return testedIn.getOrDefault(service, batch.number) == batch.number && IntStream
             0,
             "inconclusive, because requests to %s also fail without the new version; waiting for them to recover"
                 .formatted(one.service()));
-      } else if (isWarm() && age(one.service(), one.effect()) >= BURST_NANOS) { rollout.experiment().investigate(rollout, node(one.node()), symptom, now);
+      } else if (isWarm() && age(one.service(), one.effect()) >= BURST_NANOS) {
+        rollout.experiment().investigate(rollout, node(one.node()), symptom, now);
       }
     }
 
@@ -279,10 +303,11 @@ return testedIn.getOrDefault(service, batch.number) == batch.number && IntStream
               .map(Map.Entry::getKey)
               .toList();
       if (sum.past().share() > 0.5 && sum.warm().share() > 0.5) {
-isBlind = true;
-unverified.add("most requests to %s failed both before and after the update".formatted(service));
-}
-State state = sum.worst().state();
+        isBlind = true;
+        unverified.add(
+            "most requests to %s failed both before and after the update".formatted(service));
+      }
+      State state = sum.worst().state();
       boolean failedInWarmUp =
           sum.warm().total() < MIN_REQUESTS && sum.seen().evidenceAbove(sum.past()) >= Effect.WEAK;
       boolean isOverdue =
@@ -344,7 +369,9 @@ State state = sum.worst().state();
     /** Records a doubt, and returns how long it has lasted since the warm-up. */
     private long age(String service, Effect effect) {
       boolean counts = isWarm() || isUntested(service);
-return now - doubts.computeIfAbsent(service + " " + effect, key -> counts ? lastDoubts.getOrDefault(key, now) : now);
+      return now
+          - doubts.computeIfAbsent(
+              service + " " + effect, key -> counts ? lastDoubts.getOrDefault(key, now) : now);
     }
 
     /** Delays the batch for a doubt until a limit, and returns whether the limit has expired. */
@@ -377,7 +404,7 @@ return now - doubts.computeIfAbsent(service + " " + effect, key -> counts ? last
           ? node
           : Stream.concat(staged.stream(), batch.nodes.stream())
               .filter(one -> rollout.services(List.of(one)).findAny().isPresent())
-              .reduce(batch.nodes.get(0), (earlier, later) -> later);
+              .reduce(rollout.latestNodes().get(0), (earlier, later) -> later);
     }
 
     private static String describe(

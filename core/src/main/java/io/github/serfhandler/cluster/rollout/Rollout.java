@@ -986,7 +986,8 @@ public final class Rollout {
     startedAt = now;
     current = peers.at(chosen);
     for (Peer peer : current) {
-      peer.isOffered = true; peer.offeredAt = now;
+      peer.isOffered = true;
+      peer.offeredAt = now;
       peer.heardAt = now;
     }
     return true;

@@ -264,8 +264,8 @@ public final class RolloutCoordinator {
   private Rollout rollout;
   private int attempts = 1;
 
-/** Whether an outage has ended an earlier attempt, and must not let this one pass unverified. */
-boolean needsRecovery;
+  /** Whether an outage has ended an earlier attempt, and must not let this one pass unverified. */
+  boolean needsRecovery;
 
   /**
    * The query timeout. The first query uses the Serf agent's default (zero here), and later queries
@@ -464,8 +464,12 @@ boolean needsRecovery;
     String requests = requestGate.verify(update, rollout, host.nanoTime());
     String experiment = rollout.experiment().verify(rollout, host.nanoTime());
     String wait = requests.isEmpty() ? experiment : requests;
-    if (needsRecovery && rollout.isSoaked() && (requestGate.isBlind || rollout.experiment().isBlind())) { rollout.fail("the outage that made the last attempt inconclusive has not ended"); }
-boolean mayStart = wait.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
+    if (needsRecovery
+        && rollout.isSoaked()
+        && (requestGate.isBlind || rollout.experiment().isBlind())) {
+      rollout.fail("the outage that made the last attempt inconclusive has not ended");
+    }
+    boolean mayStart = wait.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
     String command =
         commandGate.map(gate -> gate.verify(update, rollout, catalog, mayStart)).orElse("");
     return wait.isEmpty() ? command : wait;

@@ -358,7 +358,7 @@ public final class RolloutQueue implements AutoCloseable {
     RolloutCoordinator coordinator =
         RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst);
     coordinator.needsRecovery = wasInconclusive(free);
-// The previous coordinator may have stopped during the rollback.
+    // The previous coordinator may have stopped during the rollback.
     verdict.ifPresent(known -> coordinator.rollout().failAgain(known.reason()));
     return new Running(free, coordinator);
   }
@@ -403,10 +403,12 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   private synchronized boolean wasInconclusive(List<QueuedUpdate> set) {
-Retry retry = retries.get(set.get(0).update.key().product());
-return retry != null && retry.inconclusive.equals(set); }
+    Retry retry = retries.get(set.get(0).update.key().product());
+    return retry != null && retry.inconclusive.equals(set);
+  }
 
-private static Optional<FailureKind> outcome(Running now) { boolean isRepeated = now.coordinator.needsRecovery;
+  private static Optional<FailureKind> outcome(Running now) {
+    boolean isRepeated = now.coordinator.needsRecovery;
     return now.coordinator
         .rollout()
         .end()

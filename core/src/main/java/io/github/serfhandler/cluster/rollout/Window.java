@@ -92,9 +92,11 @@ public record Window(String after, String until, @Nullable String keep) {
   }
 
   /** Returns whether the update is being rolled back, and not resumed by a new coordinator. */
-boolean aborts() { return isRollback() && (equals(TAKEOVER) || !after.equals(until)); }
+  boolean aborts() {
+    return isRollback() && (equals(TAKEOVER) || !after.equals(until));
+  }
 
-/** Parses what {@link #toString} returns. */
+  /** Parses what {@link #toString} returns. */
   static Window parse(String text) {
     String[] parts = text.split(" ", -1);
     if (parts.length != 2 && parts.length != 3) {

@@ -1,6 +1,5 @@
 package io.github.serfhandler.haproxy.traffic;
 
-import java.util.function.BiFunction;
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
 import java.util.Collection;
@@ -9,7 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * The requests to one service before a rolling update. They are kept by node, because an instance
@@ -80,12 +79,16 @@ final class Baseline {
   }
 
   /** Returns the requests a second that some instances got before the first batch. */
-double requestRate(List<InstanceTraffic> instances) { return sum(instances, start - 60 * SECOND, start).completed().total() / 60.0; }
+  double requestRate(List<InstanceTraffic> instances) {
+    return sum(instances, start - 60 * SECOND, start).completed().total() / 60.0;
+  }
 
-/** Returns whether the service was already failing, so that its error rate is not steady. */
-boolean wasFailing() { return !outliers.isEmpty() || clients.forClients().isFarAbove(FailureRate.NONE); }
+  /** Returns whether the service was already failing, so that its error rate is not steady. */
+  boolean wasFailing() {
+    return !outliers.isEmpty() || clients.forClients().isFarAbove(FailureRate.NONE);
+  }
 
-/** Replaces the past once instances without the version show that it no longer applies. */
+  /** Replaces the past once instances without the version show that it no longer applies. */
   void refresh(List<InstanceTraffic> unchanged, long now) {
     RequestCounts recent = sum(unchanged, now - 9 * SECOND, now);
     if (isBetter(recent, service) && isBetter(recent, before(unchanged, start))) {
@@ -125,8 +128,9 @@ boolean wasFailing() { return !outliers.isEmpty() || clients.forClients().isFarA
   }
 
   /** Prefers a shorter period if failures began or ended in it, which the average would hide. */
-  private static RequestCounts before(BiFunction<Long, Long, RequestCounts> between, long stagedAt) {
-long end = stagedAt - SECOND; // A node can get the version before its load balancer is told.
+  private static RequestCounts before(
+      BiFunction<Long, Long, RequestCounts> between, long stagedAt) {
+    long end = stagedAt - SECOND; // A node can get the version before its load balancer is told.
 
     return RequestReport.PAST_SECONDS.stream()
         .map(seconds -> between.apply(end - seconds * SECOND, end))
@@ -138,7 +142,8 @@ long end = stagedAt - SECOND; // A node can get the version before its load bala
     return isBetter(recent, earlier)
         || isBetter(earlier, recent)
         || (recent.completed().failed() > 1
-            && Effect.ERRORS.evidence(recent.completed(), earlier.completed(), FailureRate.NONE) >= (earlier.completed().share() > 0.5 ? Effect.WEAK : DIFFERENT));
+            && Effect.ERRORS.evidence(recent.completed(), earlier.completed(), FailureRate.NONE)
+                >= (earlier.completed().share() > 0.5 ? Effect.WEAK : DIFFERENT));
   }
 
   static RequestCounts sum(List<InstanceTraffic> instances, long begin, long end) {

@@ -46,9 +46,9 @@ final class BatchComparison {
   private static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60, 120);
 
   /** With this factor of additional load, errors may come from the load. */
-private static final double MORE_LOAD = 1.2;
+  private static final double MORE_LOAD = 1.2;
 
-// How many seconds an effect must last to be certain.
+  // How many seconds an effect must last to be certain.
   private static final int LARGE_RISE_SECONDS = 3;
   private static final int SMALL_RISE_SECONDS = 9;
   private static final int UNCOMPARED_SECONDS = 15;
@@ -99,7 +99,7 @@ private static final double MORE_LOAD = 1.2;
   BatchComparison(
       String service,
       Collection<InstanceTraffic> instances,
-      RequestHistory results,
+      ClientResults results,
       Map<String, Batch> batches,
       Batch current,
       Baseline baseline,
@@ -114,8 +114,9 @@ private static final double MORE_LOAD = 1.2;
         new Group() {
           @Override
           RequestCounts last(int seconds) {
-            RequestCounts counts = results.between(now - seconds * SECOND, now);
-            return new RequestCounts(counts.succeeded(), counts.errors(), 0, 0);
+            FailureRate rate =
+                results.failures(results.history.between(now - seconds * SECOND, now));
+            return new RequestCounts(rate.succeeded(), rate.failed(), 0, 0);
           }
         };
     instances.stream()
@@ -123,7 +124,11 @@ private static final double MORE_LOAD = 1.2;
         .forEach(
             (node, own) -> {
               Batch batch = batches.get(node);
-              if (query.times().phase() == RequestQuery.Phase.ROLLED_BACK && (batch != null || node.equals(query.control()))) { own.forEach(one -> one.forgetSince(baseline.start)); } else if (batch != null) { add(node, own, batch);
+              if (query.times().phase() == RequestQuery.Phase.ROLLED_BACK
+                  && (batch != null || node.equals(query.control()))) {
+                own.forEach(one -> one.forgetSince(baseline.start));
+              } else if (batch != null) {
+                add(node, own, batch);
               } else if (!baseline.wasOutlier(node)
                   && own.stream().noneMatch(InstanceTraffic::isOutlier)) {
                 unchanged.instances.addAll(own);
@@ -138,15 +143,15 @@ private static final double MORE_LOAD = 1.2;
   }
 
   private boolean isNoLoss(RequestCounts old) {
-    return old.forClients().share() >= OUTAGE_SHARE || Baseline.isBetter(served, old);
+    return old.withUnanswered().share() >= OUTAGE_SHARE || Baseline.isBetter(served, old);
   }
 
-  private void add(
-      String node, List<InstanceTraffic> instances, Batch batch) {
+  private void add(String node, List<InstanceTraffic> instances, Batch batch) {
     UpdatedNode times =
         new UpdatedNode(
             TimeUnit.NANOSECONDS.toMillis(now - batch.stagedAt),
-            TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt), RequestQuery.Phase.CURRENT);
+            TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt),
+            RequestQuery.Phase.CURRENT);
     Baseline.Past past = baseline.of(node, instances, batch.stagedAt);
     instances.forEach(one -> one.follow(times, now));
     // Earlier requests may have reached the old version, and a sample covers a second.
@@ -176,7 +181,9 @@ private static final double MORE_LOAD = 1.2;
       RequestCounts recent =
           one.history.between(one.lastVerdictAt - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt);
       Effect effect =
-          one.isHanging || recent.unanswered() > recent.completed().failed() || (one.wasUnanswered && recent.completed().failed() == 0)
+          one.isHanging
+                  || recent.unanswered() > recent.completed().failed()
+                  || (one.wasUnanswered && recent.completed().failed() == 0)
               ? Effect.SLOW
               : Effect.ERRORS;
       if (accepted.contains(service, effect)) {
@@ -234,21 +241,29 @@ private static final double MORE_LOAD = 1.2;
   }
 
   /**
- * Moves some sticky clients if one version has lost all of its own, and nothing else would give it requests. The next batch would move those of the last unchanged node anyway, but too late.
- *
- * @param hasControl whether a node has rolled back for comparison
- */
-void shareClients(boolean hasControl) {
-if (updated.isEmpty() || age(current) < 0) { return; }
-Group first = updated.firstEntry().getValue();
-if (hasControl) {
-if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) { first.instances.get(0).isBypassWanted = true; }
-} else if (served.equals(RequestCounts.NONE) && !first.latest.equals(RequestCounts.NONE) && usable(List.of(unchanged)).stream().map(InstanceTraffic::alias).distinct().count() == 1) {
-unchanged.instances.forEach(one -> one.isBypassWanted = true);
-}
-}
+   * Moves some sticky clients if one version has lost all of its own, and nothing else would give
+   * it requests. The next batch would move those of the last unchanged node anyway, but too late.
+   *
+   * @param hasControl whether a node has rolled back for comparison
+   */
+  void shareClients(boolean hasControl) {
+    if (updated.isEmpty() || age(current) < 0) {
+      return;
+    }
+    Group first = updated.firstEntry().getValue();
+    if (hasControl) {
+      if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) {
+        first.instances.get(0).isBypassWanted = true;
+      }
+    } else if (served.equals(RequestCounts.NONE)
+        && !first.latest.equals(RequestCounts.NONE)
+        && usable(List.of(unchanged)).stream().map(InstanceTraffic::alias).distinct().count()
+            == 1) {
+      unchanged.instances.forEach(one -> one.isBypassWanted = true);
+    }
+  }
 
-/** Returns the worst regression of each kind. */
+  /** Returns the worst regression of each kind. */
   List<Regression> regressions() {
     if (isNoLoss()) {
       return List.of();
@@ -269,7 +284,8 @@ unchanged.instances.forEach(one -> one.isBypassWanted = true);
     for (Batch batch : updated.keySet()) {
       List<Group> later = new ArrayList<>(updated.tailMap(batch, false).values());
       later.add(unchanged);
-      new Comparison(effect, List.copyOf(updated.headMap(batch, true).values()), later).search(age(batch));
+      new Comparison(effect, List.copyOf(updated.headMap(batch, true).values()), later)
+          .search(age(batch));
     }
     Group batch = updated.get(current);
     if (batch != null && updated.size() > 1) {
@@ -299,9 +315,14 @@ unchanged.instances.forEach(one -> one.isBypassWanted = true);
     return sum;
   }
 
-  private static List<InstanceTraffic> usable(List<Group> groups) { return groups.stream().flatMap(group -> group.instances.stream()).filter(one -> one.isUsable).toList(); }
+  private static List<InstanceTraffic> usable(List<Group> groups) {
+    return groups.stream()
+        .flatMap(group -> group.instances.stream())
+        .filter(one -> one.isUsable)
+        .toList();
+  }
 
-/** The search for one effect in some instances. */
+  /** The search for one effect in some instances. */
   private final class Comparison {
     private final Effect effect;
     private final List<Group> own;
@@ -310,8 +331,6 @@ unchanged.instances.forEach(one -> one.isBypassWanted = true);
     private final List<Group> others;
 
     private final FailureRate past;
-
-    
 
     Comparison(Effect effect, List<Group> own, List<Group> others) {
       this.effect = effect;
@@ -353,10 +372,13 @@ unchanged.instances.forEach(one -> one.isBypassWanted = true);
         return; // An old burst would otherwise stay suspicious until the timeout.
       }
       FailureRate control = effect.rate(last(others, seconds));
-      if (others.isEmpty() && baseline.wasFailing() && !rate.isFarAbove(past)) { return; 
-}
-boolean isCompared = !third(others, seconds, 0).isEmpty() && !(effect == Effect.ERRORS && mayBeOverloaded(seconds));
-if (control.isEmpty() && effect != Effect.ERRORS) {
+      if (others.isEmpty() && baseline.wasFailing() && !rate.isFarAbove(past)) {
+        return;
+      }
+      boolean isCompared =
+          IntStream.range(0, 3).noneMatch(i -> third(others, seconds, i).isEmpty())
+              && !(effect == Effect.ERRORS && mayBeOverloaded(seconds));
+      if (control.isEmpty() && effect != Effect.ERRORS) {
         // No other instance has requests, so the last ones with the old version must do.
 
         control = effect.rate(own.get(own.size() - 1).latest);
@@ -379,13 +401,15 @@ if (control.isEmpty() && effect != Effect.ERRORS) {
     }
 
     /** Returns whether the instances serve more requests than they used to, and than the others. */
-private boolean mayBeOverloaded(int seconds) {
-List<InstanceTraffic> instances = usable(own);
-double rate = last(own, seconds).succeeded() / (MORE_LOAD * seconds);
-return rate > baseline.requestRate(instances) && rate * seconds * usable(others).size() > (double) last(others, seconds).succeeded() * instances.size();
-}
+    private boolean mayBeOverloaded(int seconds) {
+      List<InstanceTraffic> instances = usable(own);
+      double rate = last(own, seconds).succeeded() / (MORE_LOAD * seconds);
+      return rate > baseline.requestRate(instances)
+          && rate * seconds * usable(others).size()
+              > (double) last(others, seconds).succeeded() * instances.size();
+    }
 
-private boolean isLasting(FailureRate rate, int seconds, double evidence) {
+    private boolean isLasting(FailureRate rate, int seconds, double evidence) {
       int needed = rate.isFarAbove(past) ? LARGE_RISE_SECONDS : SMALL_RISE_SECONDS;
       for (int i = 0; i < 3; i++) {
         FailureRate part = third(own, seconds, i);

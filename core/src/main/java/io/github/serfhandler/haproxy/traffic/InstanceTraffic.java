@@ -45,10 +45,10 @@ final class InstanceTraffic {
 
   boolean isEjected;
 
-/** Whether a rolling update wants sticky clients to go elsewhere for the time of one sample. */
-boolean isBypassWanted;
+  /** Whether a rolling update wants sticky clients to go elsewhere for the time of one sample. */
+  boolean isBypassWanted;
 
-boolean isBypassed;
+  boolean isBypassed;
 
   /** Whether the instance is an outlier that stays in rotation because the service backs off. */
   boolean isSpared;
@@ -94,7 +94,9 @@ boolean isBypassed;
     quietSince = now;
   }
 
-  void record(Sample sample, long now) { isBypassed = isBypassWanted; isBypassWanted = false;
+  void record(Sample sample, long now) {
+    isBypassed = isBypassWanted;
+    isBypassWanted = false;
     if (!isUsable) {
       isUsable = true;
       usableAt = now - 1;
@@ -130,7 +132,8 @@ boolean isBypassed;
     if (isOutlier()) {
       interrupted = new Period(firstVerdictAt, seenAt + SECOND);
     }
-    isUsable = false; isBypassed = false; 
+    isUsable = false;
+    isBypassed = false;
     isHanging = false;
     hasLongQueue = false;
     clear();

@@ -200,9 +200,13 @@ public final class ServiceTraffic {
   /** Ejects the worst outliers. One that is on trial keeps its place. */
   private void chooseEjected() {
     List<InstanceTraffic> outliers = outliers();
-    if (!mayEject || affinity != Affinity.COOKIE || !outliers.isEmpty() || used().stream().allMatch(one -> one.isBypassed)) {
-instances.values().forEach(one -> one.isBypassed = false); }
-if (outliers.isEmpty()) {
+    if (!mayEject
+        || affinity != Affinity.COOKIE
+        || !outliers.isEmpty()
+        || used().stream().allMatch(one -> one.isBypassed)) {
+      instances.values().forEach(one -> one.isBypassed = false);
+    }
+    if (outliers.isEmpty()) {
       return;
     }
     int room = room();
@@ -349,7 +353,8 @@ if (outliers.isEmpty()) {
   public synchronized boolean hasVerdict() {
     return clients.hasVerdict()
         || overload != null
-        || !select(one -> one.isOutlier() || one.isHanging || one.hasLongQueue || one.isBypassed).isEmpty();
+        || !select(one -> one.isOutlier() || one.isHanging || one.hasLongQueue || one.isBypassed)
+            .isEmpty();
   }
 
   /** Returns whether a trial has just begun, so that frequent samples would limit its damage. */
@@ -368,8 +373,8 @@ if (outliers.isEmpty()) {
   }
 
   /** Passes the instances and the clients' results to a reader, while no sample changes them. */
-  synchronized void inspect(BiConsumer<Collection<InstanceTraffic>, RequestHistory> reader) {
-    reader.accept(instances.values(), clients.history);
+  synchronized void inspect(BiConsumer<Collection<InstanceTraffic>, ClientResults> reader) {
+    reader.accept(instances.values(), clients);
   }
 
   /** Returns whether the service has had requests in the last minutes. */

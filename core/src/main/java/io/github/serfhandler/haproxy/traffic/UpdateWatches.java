@@ -101,7 +101,9 @@ public final class UpdateWatches {
                       service,
                       first ->
                           new Baseline(
-                              instances, clients, watch.batches.firstEntry().getValue().stagedAt));
+                              instances,
+                              clients.history,
+                              watch.batches.firstEntry().getValue().stagedAt));
               BatchComparison comparison =
                   new BatchComparison(
                       service.service(),
@@ -113,7 +115,7 @@ public final class UpdateWatches {
                       query,
                       now);
               comparison.shareClients(!query.control().isEmpty());
-comparison.report().ifPresent(reports::add);
+              comparison.report().ifPresent(reports::add);
               if (comparison.isBatchIdle()) {
                 // Only the coordinator knows whether the batch runs an instance that was never
                 // used.

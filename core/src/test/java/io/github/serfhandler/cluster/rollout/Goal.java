@@ -56,7 +56,8 @@ enum Goal {
       case CORRECT_CAUSES_NO_OUTAGE -> one.result().outage().isEmpty();
       case EARLY_FAULT_IS_NOT_PUBLISHED, LATE_FAULT_IS_NOT_PUBLISHED -> !one.isPublished();
       case EARLY_FAULT_STOPS_AT_CANARY -> // One canary that leaves is replaced.
- !one.isPublished() && one.result().harmedBatches() <= (one.scenario().leavesWhenStopped ? 2 : 1);
+          !one.isPublished()
+              && one.result().harmedBatches() <= (one.scenario().leavesWhenStopped ? 2 : 1);
     };
   }
 }

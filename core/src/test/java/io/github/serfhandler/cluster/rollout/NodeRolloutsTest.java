@@ -162,6 +162,13 @@ class NodeRolloutsTest {
     assertThat(services.registrar().report("ttl", status, "says " + status)).isTrue();
   }
 
+  private void failForTheGracePeriod() throws InterruptedException {
+    report(HealthStatus.CRITICAL);
+    node.step();
+    assertShows(2);
+    clock.advance(Duration.ofSeconds(36));
+  }
+
   private static BatchQuery query(long number, Window window) {
     Update update = update(number);
     return new BatchQuery(
@@ -249,7 +256,7 @@ class NodeRolloutsTest {
     List<Update> more = List.of(update(2), other, third);
     assertThat(sendJointly(more, Window.STATUS_REQUEST).isPartlyStaged()).isTrue();
     assertThat(sendJointly(both, Window.STATUS_REQUEST).isPartlyStaged()).isFalse();
-    report(HealthStatus.CRITICAL);
+    failForTheGracePeriod();
     node.step();
     BatchResponse answer = sendJointly(both, NOBODY);
     assertThat(answer.state()).isEqualTo(State.RETURNED);
@@ -266,7 +273,7 @@ class NodeRolloutsTest {
     node.step();
     report(HealthStatus.PASSING);
     node.step();
-    report(HealthStatus.CRITICAL);
+    failForTheGracePeriod();
     node.step();
     assertShows(1);
     BatchResponse answer = send(2, ALL);
@@ -287,10 +294,10 @@ class NodeRolloutsTest {
     Files.delete(lock);
     // With a directory in place of the lock file, nothing can be written.
     Files.createDirectory(lock);
-    report(HealthStatus.CRITICAL);
+    failForTheGracePeriod();
     for (int i = 0; i < 3; i++) {
       node.step();
-      assertThat(send(2, ALL).seconds()).isEqualTo(-1);
+      assertThat(send(2, ALL).seconds()).isNegative();
     }
     assertShows(2);
     assertThat(log.visibleLines()).hasSize(2);
@@ -537,7 +544,7 @@ class NodeRolloutsTest {
     node.step();
     report(HealthStatus.PASSING);
     node.step();
-    report(HealthStatus.CRITICAL);
+    failForTheGracePeriod();
     node.step();
     assertShows(1);
     if (restarts) {
@@ -562,7 +569,7 @@ class NodeRolloutsTest {
     node.step();
     report(HealthStatus.PASSING);
     node.step();
-    report(HealthStatus.CRITICAL);
+    failForTheGracePeriod();
     node.step();
     clock.advance(Duration.ofMinutes(2));
     node.step();
@@ -835,7 +842,9 @@ class NodeRolloutsTest {
             "a",
             Duration.ofMinutes(1),
             0,
-            0, List.of("shop/web"), false);
+            0,
+            List.of("shop/web"),
+            false);
     byte[] unused = node.answer(query.payload(Optional.empty()), "web1");
     report(HealthStatus.CRITICAL);
     node.close();

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -217,62 +218,75 @@ class RequestGateTest {
   @ParameterizedTest
   @CsvSource({"3, 0.5", "3, 1", "3000, 0.5", "3000, 1"})
   void waitsForASharedOutageUntilTheTimeout(int rate, double errors) throws Exception {
-start(3, rate);
-balancer.errors = instance -> cluster.tried.isEmpty() || balancer.now > 150 * SECOND ? 0 : errors;
-Rollout patient = update().rollout();
-assertThat(patient.failure()).isEmpty();
-assertThat(patient.batches()).as("no node restarts for an experiment").hasSize(3);
+    start(3, rate);
+    balancer.errors =
+        instance -> cluster.tried.isEmpty() || balancer.now > 150 * SECOND ? 0 : errors;
+    Rollout patient = update().rollout();
+    assertThat(patient.failure()).isEmpty();
+    assertThat(patient.batches()).as("no node restarts for an experiment").hasSize(3);
 
-start(3, rate);
-balancer.errors = instance -> cluster.tried.isEmpty() ? 0 : errors;
-assertThat(update().rollout().end()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
-assertThat(cluster.tried).hasSize(1).noneMatch(SimulatedNode::isTrying);
-}
+    start(3, rate);
+    balancer.errors = instance -> cluster.tried.isEmpty() ? 0 : errors;
+    assertThat(update().rollout().end()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
+    assertThat(cluster.tried).hasSize(1).noneMatch(SimulatedNode::isTrying);
+  }
 
-@ParameterizedTest
-@CsvSource({"1, true", "1, false", "3, true", "3, false"})
-void rollsOneNodeBackIfNoneIsLeftForComparison(int instances, boolean isValue) throws Exception {
-start(instances, 30);
-balancer.errors = instance -> cluster.tried.size() == instances && (isValue ? isUpdated(instance) : secondsUpdated(0) < 50) ? 1 : 0;
-Rollout rollout = update().rollout();
-if (isValue) {
-assertThat(rollout.end()).hasValue(Rollout.FailureKind.FAILED);
-assertThat(cluster.nodes).noneMatch(SimulatedNode::isTrying);
-} else {
-assertThat(rollout.failure()).isEmpty();
-assertThat(rollout.batch()).as("the control has its own batch").isEqualTo(instances + 1);
-assertThat(rollout.stagedNodes()).hasSize(instances);
-}
-}
-
-@Test
-void blamesTheFailuresOfAStandbyThatPassedWithoutRequests() throws Exception {
-start(2, 30);
-balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
-balancer.onStep = (traffic, instances) -> {
-balancer.outOfRotation.clear();
-IntStream.range(0, 2).filter(i -> isUpdated(i) && cluster.nodes.get(i).lastBatch == cluster.tried.size()).forEach(balancer.outOfRotation::add);
-};
-Rollout rollout = update().rollout();
-assertThat(rollout.end()).hasValue(Rollout.FailureKind.FAILED);
-assertThat(rollout.failedBatch().map(Rollout.FailedBatch::batch)).hasValue(1);
-assertThat(rollout.returned()).as("the node with the clients is first").startsWith(rollout.failedBatch().orElseThrow().node());
-}
-
-@Test
-void anOutageThatEndsByItselfDoesNotExcuseABadValue() throws Exception {
-start(3, 30);
-balancer.errors = instance -> cluster.tried.isEmpty() ? 1 : isUpdated(instance) ? 0.3 : 0;
-pass(Duration.ofMinutes(1));
-assertRolledBackAtTheCanary(update());
-}
+  @ParameterizedTest
+  @CsvSource({"1, true", "1, false", "3, true", "3, false"})
+  void rollsOneNodeBackIfNoneIsLeftForComparison(int instances, boolean isValue) throws Exception {
+    start(instances, 30);
+    balancer.errors =
+        instance ->
+            cluster.tried.size() == instances
+                    && (isValue ? isUpdated(instance) : secondsUpdated(0) < 50)
+                ? 1
+                : 0;
+    Rollout rollout = update().rollout();
+    if (isValue) {
+      assertThat(rollout.end()).hasValue(Rollout.FailureKind.FAILED);
+      assertThat(cluster.nodes).noneMatch(SimulatedNode::isTrying);
+    } else {
+      assertThat(rollout.failure()).isEmpty();
+      assertThat(rollout.batch()).as("the control has its own batch").isEqualTo(instances + 1);
+      assertThat(rollout.stagedNodes()).hasSize(instances);
+    }
+  }
 
   @Test
-  void acceptsAHangThatAllInstancesShare() throws Exception {
+  void blamesTheFailuresOfAStandbyThatPassedWithoutRequests() throws Exception {
+    start(2, 30);
+    balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
+    Set<Integer> rolledBack = new LinkedHashSet<>();
+    balancer.onStep =
+        (traffic, instances) -> {
+          cluster.tried.stream()
+              .filter(node -> !node.isTrying())
+              .forEach(node -> rolledBack.add(node.lastBatch));
+          balancer.outOfRotation.clear();
+          IntStream.range(0, 2)
+              .filter(i -> isUpdated(i) && cluster.nodes.get(i).lastBatch == cluster.tried.size())
+              .forEach(balancer.outOfRotation::add);
+        };
+    Rollout rollout = update().rollout();
+    assertThat(rollout.end()).hasValue(Rollout.FailureKind.FAILED);
+    assertThat(rollout.failedBatch().map(Rollout.FailedBatch::batch)).hasValue(1);
+    assertThat(rolledBack).as("the batch with the clients is first").containsExactly(1, 2);
+  }
+
+  @Test
+  void anOutageThatEndsByItselfDoesNotExcuseABadValue() throws Exception {
+    start(3, 30);
+    balancer.errors = instance -> cluster.tried.isEmpty() ? 1 : isUpdated(instance) ? 0.3 : 0;
+    pass(Duration.ofMinutes(1));
+    assertRolledBackAtTheCanary(update());
+  }
+
+  @Test
+  void doesNotBlameTheValueForAHangThatAllInstancesShare() throws Exception {
     start(3, 30);
     balancer.delaySeconds = 500;
     balancer.delays = instance -> cluster.tried.isEmpty() ? 0 : 1;
-    assertThat(update().rollout().failure()).isEmpty();
+    assertThat(update().rollout().end()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
   }
 
   /** Only one instance gets requests, until its errors cause a failover to the other zone. */
@@ -347,7 +361,11 @@ assertRolledBackAtTheCanary(update());
   void neitherEjectsNorBlamesEqualInstancesForADay(int rate) throws Exception {
     start(3, rate);
     balancer.errors = instance -> (double) (balancer.now / (100 * SECOND) * 3 % 8) / 10;
-    while (cluster.now < Duration.ofDays(1).toNanos()) { Rollout rollout = update().rollout(); assertThat(rollout.end()).as("%s", rollout.failure()).isNotEqualTo(Optional.of(Rollout.FailureKind.FAILED));
+    while (cluster.now < Duration.ofDays(1).toNanos()) {
+      Rollout rollout = update().rollout();
+      assertThat(rollout.end())
+          .as("%s", rollout.failure())
+          .isNotEqualTo(Optional.of(Rollout.FailureKind.FAILED));
     }
     assertThat(balancer.everEjected).isEmpty();
   }

@@ -52,7 +52,8 @@ class RolloutMessageSizeTest {
             10_000,
             Collections.nCopies(TrafficQuery.MAX_NODES, TrafficQuery.alias("n")),
             AcceptedEffects.parse(
-                List.of(SERVICE + ":stopped", name(0) + "/" + "s".repeat(40) + ":4xx")), TrafficQuery.alias("c"));
+                List.of(SERVICE + ":stopped", name(0) + "/" + "s".repeat(40) + ":4xx")),
+            TrafficQuery.alias("c"));
     assertThat(query.payload())
         .hasSizeLessThan(Publisher.Limits.DEFAULT.roomInQuery(TrafficQuery.NAME, name(0)));
     assertThat(TrafficQuery.parse(query.payload())).isEqualTo(query);
@@ -65,7 +66,8 @@ class RolloutMessageSizeTest {
     List<RequestReport> services = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
       String node = TrafficQuery.alias(name(i));
-      regressions.add(new Regression(SERVICE, node, Effect.ERRORS, i == 700, rate, rate, rate, false));
+      regressions.add(
+          new Regression(SERVICE, node, Effect.ERRORS, i == 700, rate, rate, rate, false));
       services.add(
           new RequestReport(
               SERVICE,

@@ -42,7 +42,8 @@ class RolloutParticipantTest {
   }
 
   private void work(long now) {
-    assertThat(node.observe(new NodeEffects.Observation(Effects.WORK, ""), now)).isEqualTo(Action.NONE);
+    assertThat(node.observe(new NodeEffects.Observation(Effects.WORK, ""), now))
+        .isEqualTo(Action.NONE);
   }
 
   @Test
@@ -67,7 +68,8 @@ class RolloutParticipantTest {
   @Test
   void remembersWhatDidNotWork() {
     take(0);
-    assertThat(node.observe(new NodeEffects.Observation(Effects.FAILED, "it is critical"), SECOND)).isEqualTo(Action.ROLL_BACK);
+    assertThat(node.observe(new NodeEffects.Observation(Effects.FAILED, "it is critical"), SECOND))
+        .isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(SECOND);
     RolloutParticipant restarted = new RolloutParticipant();
     restarted.restore(Objects.requireNonNull(node.stagedVersion()), 0, 2 * SECOND);
@@ -83,7 +85,8 @@ class RolloutParticipantTest {
   @Test
   void saysForHowLongAllHasWorked() {
     take(0);
-    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "restarting"), SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "restarting"), SECOND))
+        .isEqualTo(Action.NONE);
     assertThat(answer(NEW, "a", SECOND).seconds()).isEqualTo(-1);
     assertThat(answer(NEW, "a", SECOND).reason()).isEqualTo("restarting");
     work(2 * SECOND);
@@ -94,7 +97,8 @@ class RolloutParticipantTest {
   void rollsBackAFailingVersionImmediately() {
     take(0);
     work(SECOND);
-    assertThat(node.observe(new NodeEffects.Observation(Effects.FAILED, "it is critical"), 2 * SECOND))
+    assertThat(
+            node.observe(new NodeEffects.Observation(Effects.FAILED, "it is critical"), 2 * SECOND))
         .isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(2 * SECOND);
     assertThat(answer(NEW, "a", SECOND).state()).isEqualTo(State.RETURNED);
@@ -111,7 +115,8 @@ class RolloutParticipantTest {
     BatchQuery changed =
         new BatchQuery(KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO, 0, 0);
     assertThat(node.onQuery(changed, OLD, "0web1", "", SECOND)).isEqualTo(Action.NONE);
-    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "starting"), 59 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "starting"), 59 * SECOND))
+        .isEqualTo(Action.NONE);
   }
 
   /**
@@ -144,8 +149,10 @@ class RolloutParticipantTest {
   @Test
   void rollsBackAVersionThatIsNotHealthyInTime() {
     take(0);
-    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "critical"), 60 * SECOND)).isEqualTo(Action.NONE);
-    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "critical"), 61 * SECOND)).isEqualTo(Action.ROLL_BACK);
+    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "critical"), 60 * SECOND))
+        .isEqualTo(Action.NONE);
+    assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "critical"), 61 * SECOND))
+        .isEqualTo(Action.ROLL_BACK);
   }
 
   @Test

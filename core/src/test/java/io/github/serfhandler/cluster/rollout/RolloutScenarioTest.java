@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster.rollout;
 
-import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
@@ -18,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -288,8 +288,11 @@ class RolloutScenarioTest {
   @Test
   void randomScenariosMeetTheGoals() {
     String chosen = System.getProperty("simulation.seed");
-long first = Long.getLong("simulation.first", 1);
-LongStream seeds = chosen == null ? LongStream.range(first, first + Long.getLong("simulation.seeds", DEFAULT_SEEDS)) : Stream.of(chosen.split(",")).mapToLong(Long::parseLong);
+    long first = Long.getLong("simulation.first", 1);
+    LongStream seeds =
+        chosen == null
+            ? LongStream.range(first, first + Long.getLong("simulation.seeds", DEFAULT_SEEDS))
+            : Stream.of(chosen.split(",")).mapToLong(Long::parseLong);
     List<Judgement> all = new ArrayList<>();
     List<AssertionError> errors = new ArrayList<>();
     for (long seed : seeds.toArray()) {
