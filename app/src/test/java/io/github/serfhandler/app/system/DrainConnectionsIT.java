@@ -120,7 +120,11 @@ class DrainConnectionsIT {
           .contains("warning: shop/kept still has 1 connection on lb", "drain_timeout");
       assertThat(held.isOpen()).isTrue();
     }
-    assertThat(drain("shop/kept").err()).doesNotContain("connection");
+    Run repeated = drain("shop/kept");
+    assertThat(repeated.err())
+        .doesNotContain("connection")
+        .containsOnlyOnce("warning: no healthy instance of shop/kept remains");
+    assertThat(repeated.status()).as("a script can restart the only instance").isZero();
   }
 
   @Test

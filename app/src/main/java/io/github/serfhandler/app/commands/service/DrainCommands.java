@@ -66,7 +66,8 @@ import java.util.function.Function;
  * </table>
  *
  * <p>{@code drain --wait} fails if a node still has the service in rotation. In a unit, this and
- * all other errors, such as a full disk, are only warnings: see {@link UnitCommand}.
+ * all other errors, such as a full disk, are only warnings: see {@link UnitCommand}. Draining the
+ * last instance only warns, because a script could otherwise never restart a single instance.
  */
 public final class DrainCommands {
   private static final Setting<Boolean> WAIT =
@@ -174,8 +175,9 @@ public final class DrainCommands {
       String drained = " is already drained" + (given.isEmpty() ? "" : "; the reason is saved");
       invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : drained));
     }
-    if (!inUse && !outcome.changed().isEmpty() && !UnitCommand.isInUnit(System.getenv())) {
-      warnOfOutage(outcome.awaited());
+    boolean hasWarned = false;
+    if (!inUse && (isWaiting || !outcome.changed().isEmpty())) {
+      hasWarned = warnOfOutage(outcome.awaited());
     }
     agent.timeoutWarning().ifPresent(invocation::warn);
     if (!hasDaemon) {
@@ -203,6 +205,9 @@ public final class DrainCommands {
       return wait.awaitInRotation(name, awaited, hasDaemon);
     }
     wait.awaitOutOfRotation(name, awaited, hasDaemon);
+    if (!hasWarned) {
+      warnOfOutage(awaited); // The other instances may have left rotation meanwhile.
+    }
     return ExitStatus.DONE;
   }
 
@@ -244,8 +249,11 @@ public final class DrainCommands {
     }
   }
 
-  /** Warns about the drained services that have no other healthy instance in the cluster. */
-  private void warnOfOutage(List<String> drained) {
+  /**
+   * Warns about the drained services that have no other healthy instance in the cluster, and
+   * returns whether there are any.
+   */
+  private boolean warnOfOutage(List<String> drained) {
     Set<String> affected = new TreeSet<>();
     Set<String> healthy = new HashSet<>();
     try {
@@ -262,7 +270,7 @@ public final class DrainCommands {
                           name.equals(LocalServices.ALL)
                               || ServiceTags.matches(one.toString(), name))) {
             affected.add(service);
-          } else if (node.status() == MemberStatus.ALIVE && !one.down()) {
+          } else if (node.status() == MemberStatus.ALIVE && !one.down() && one.weight() > 0) {
             healthy.add(service);
           }
         }
@@ -276,6 +284,7 @@ public final class DrainCommands {
           "no healthy instance of %s remains, so requests may fail until you undrain it or start another"
               .formatted(Names.of(affected)));
     }
+    return !affected.isEmpty();
   }
 
   /** Gives the daemon a moment to notice the change, so that the next command shows it. */
