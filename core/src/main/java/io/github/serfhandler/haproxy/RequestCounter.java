@@ -91,6 +91,7 @@ final class RequestCounter {
     undecided = min(row.open(), waiting + MAX_UNFINISHED);
     unusedHeaders = undecided - waiting;
     tunnels = min(row.open(), row.count(INFORMATIONAL));
+    rejections = min(row.open(), row.count(STATUS_4XX));
     last = row;
     return new Sample(RequestCounts.NONE, waiting, waiting);
   }

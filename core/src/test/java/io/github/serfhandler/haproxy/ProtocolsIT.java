@@ -205,7 +205,10 @@ class ProtocolsIT {
       time.addAndGet(Duration.ofSeconds(1).toNanos());
       assertThat(updater.pollRequests().needsUpdate()).isFalse();
       if (second < 50) {
-        assertThat(updater.problems()).as("second " + second).isEmpty();
+        // A call that is cancelled without a response is a failure, but one burst is no outage.
+        assertThat(updater.problems())
+            .as("second " + second)
+            .allMatch(one -> cancels && one.code() == ProblemCode.ERROR_RATE_HIGH);
       }
     }
     assertThat(updater.problems())

@@ -302,7 +302,8 @@ class RequestCountingIT {
     String request = "POST " + path + " HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n";
     client.getOutputStream().write(request.getBytes(US_ASCII));
     outcomes.add(
-        new Scanner(client.getInputStream(), US_ASCII).findWithinHorizon("body", 0) != null);
+        new Scanner(client.getInputStream(), US_ASCII).findWithinHorizon("\r\n\r\nbody", 0)
+            != null);
     return client;
   }
 

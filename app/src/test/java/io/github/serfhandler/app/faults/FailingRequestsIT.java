@@ -124,19 +124,22 @@ class FailingRequestsIT {
     }
   }
 
-  /** Repairs all instances, and checks that no request fails once the status is green. */
+  /** Repairs all instances, and checks that no request fails once no fault is reported. */
   private void repair() {
     machines.hosts().forEach(host -> host.write("mode", ""));
-    Waiting.until("a green status", () -> assertThat(problems()).isEmpty());
+    Waiting.until("the end of the reports", () -> assertThat(problems()).isEmpty());
     int failed = requests.failures().size();
     requests.awaitOnly(WEB);
     assertThat(requests.failures()).hasSize(failed);
   }
 
-  /** Returns what a web server's status reports, apart from notes and an earlier rollback. */
+  /**
+   * Returns what a web server's status reports, apart from notes and the reports of earlier faults.
+   */
   private static List<Problem> problems() {
     return Views.status(machines.host("web1")).stream()
         .filter(one -> !one.isNote() && one.code() != ProblemCode.ROLLOUT_ROLLED_BACK)
+        .filter(one -> one.code() != ProblemCode.ERROR_RATE_HIGH)
         .toList();
   }
 

@@ -179,7 +179,12 @@ class OperatorFaultsIT {
       fault.run();
       long named;
       try {
-        named = reading.await();
+        named =
+            reading
+                .possibly(
+                    new Named(
+                        ProblemCode.ERROR_RATE_HIGH, "warning lb1: many requests to shop/web.*"))
+                .await();
       } catch (RuntimeException | AssertionError e) {
         e.addSuppressed(new AssertionError(views() + cluster.logs()));
         throw e;
@@ -210,6 +215,10 @@ class OperatorFaultsIT {
 
   private static String why() {
     return lb1.command("why", "shop/web").out();
+  }
+
+  private static Named failingRequests() {
+    return new Named(ProblemCode.REQUESTS_FAILING, "critical lb1: most requests to shop/web.*");
   }
 
   private static Named silent() {
@@ -316,7 +325,8 @@ class OperatorFaultsIT {
                 ProblemCode.SERVICE_DOWN,
                 "critical " + WEB_SERVERS + ": .*shop/web.*",
                 "the service listens only on localhost",
-                "3 of 3 stay in rotation (fail-open)")),
+                "3 of 3 stay in rotation (fail-open)"),
+            failingRequests()),
         () -> cluster.webs().forEach(web -> operated.listen(web, "8080")));
   }
 
@@ -337,7 +347,8 @@ class OperatorFaultsIT {
                     ProblemCode.INSTANCE_UNREACHABLE,
                     "critical lb1: HAProxy .*0 of 3.*shop/web.*",
                     WEB_SERVERS + ": no answer",
-                    "firewall"))
+                    "firewall"),
+                failingRequests())
             .and(
                 () -> {
                   String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
