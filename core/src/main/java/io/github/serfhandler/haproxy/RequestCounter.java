@@ -133,6 +133,7 @@ final class RequestCounter {
     long headers = rise(row, GOOD_HEADERS) + rise(row, STATUS_5XX);
     long closed = connected + lastOpen() - row.open();
     long broken = aborted(row) + invalid(row, max(0, closed - headers));
+    broken -= min(broken, rejectedUploads(row));
     long unanswered = connected - headers - rise(row, INFORMATIONAL) - broken;
     System.arraycopy(recentlyUnanswered, 0, recentlyUnanswered, 1, MAX_CALL_READINGS - 1);
     recentlyUnanswered[0] = unanswered;
@@ -172,7 +173,7 @@ final class RequestCounter {
     tunnels += rise(row, INFORMATIONAL);
     long idle = clamp(rise(row, SERVER_ABORTS) - rise(row, RESPONSE_ERRORS), tunnels);
     tunnels = min(tunnels - idle, row.open());
-    return rise(row, SERVER_ABORTS) - idle - rejectedUploads(row);
+    return rise(row, SERVER_ABORTS) - idle;
   }
 
   /**
@@ -181,7 +182,9 @@ final class RequestCounter {
    * broken body. A 4xx response is short and rarely breaks off, so each can explain one reset.
    */
   private long rejectedUploads(ServerStatistics row) {
-    long resets = min(rise(row, SERVER_ABORTS), rise(row, RESPONSE_ERRORS));
+    // Depending on the timing, HAProxy blames either side for the abort.
+    long aborts = rise(row, SERVER_ABORTS) + rise(row, CLIENT_ABORTS);
+    long resets = min(aborts, rise(row, RESPONSE_ERRORS));
     long candidates = min(rejections, established()) + rise(row, STATUS_4XX);
     rejections = clamp(candidates - resets, rise(row, STATUS_4XX));
     return min(resets, candidates);
