@@ -142,7 +142,11 @@ class OperatorFaultsIT {
               check("the page", host, shown.get(host), /* hasCodes= */ true);
               assertThat(Views.metrics(host))
                   .as("the metrics on " + host.name())
-                  .contains(shown.get(host).stream().map(Views::head).toList());
+                  .hasValueSatisfying(
+                      heads ->
+                          assertThat(heads)
+                              .containsExactlyInAnyOrderElementsOf(
+                                  shown.get(host).stream().map(Views::head).toList()));
               check("the metrics for alerts", host, Views.alerts(host), /* hasCodes= */ false);
             }
           });
