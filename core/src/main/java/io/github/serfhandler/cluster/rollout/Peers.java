@@ -167,20 +167,23 @@ final class Peers {
    */
   boolean isLossTooLarge(Peer gone, boolean hadPassed, Collection<Peer> updated) {
     boolean isScaleIn = BatchPlanner.UNAVAILABLE_DIVISOR * unchangedDepartures > all.size();
-    int count = 0;
+    List<Peer> alike =
+        updated.stream().filter(peer -> !Collections.disjoint(peer.served, gone.served)).toList();
+    return (!isScaleIn && (haveFirstLeft(updated) || haveFirstLeft(alike)))
+        || (!hadPassed && gone.served.stream().anyMatch(service -> serving(service).size() < 2));
+  }
+
+  private boolean haveFirstLeft(Collection<Peer> ordered) {
     int lost = 0;
-    for (Peer peer : updated) {
-      if (hasLeft(peer)
-          || gone.served.isEmpty()
-          || !Collections.disjoint(peer.served, gone.served)) {
-        count++;
-        lost += hasLeft(peer) ? 1 : 0;
-        if (lost > 1 && 2 * lost > count && !isScaleIn) {
-          return true;
-        }
+    int remaining = 0;
+    for (Peer peer : ordered) {
+      if (!hasLeft(peer)) {
+        remaining++;
+      } else if (++lost > Math.max(1, remaining)) {
+        return true;
       }
     }
-    return !hadPassed && gone.served.stream().anyMatch(service -> serving(service).size() < 2);
+    return false;
   }
 
   /** Returns all nodes, sorted by name. */

@@ -272,7 +272,8 @@ final class RequestGate {
         rollout.failOn(node(one.node()), symptom);
       } else if (isLate) {
         rollout.failInconclusive(symptom);
-      } else if (one.isServiceWide() && rollout.experiment().isShared(affected())) {
+      } else if ((one.isServiceWide() || !one.others().isEmpty())
+          && rollout.experiment().isShared(affected())) {
         waits.add(
             0,
             "inconclusive, because requests to %s also fail without the new version; waiting for them to recover"

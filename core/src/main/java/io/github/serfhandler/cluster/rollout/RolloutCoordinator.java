@@ -469,6 +469,11 @@ public final class RolloutCoordinator {
         && (requestGate.isBlind || rollout.experiment().isBlind())) {
       rollout.fail("the outage that made the last attempt inconclusive has not ended");
     }
+    if (needsRecovery
+        && rollout.batch() == 1
+        && host.nanoTime() - rollout.startedAt() < options.timeout().toNanos()) {
+      return "observing the canary, because the last attempt was inconclusive";
+    }
     boolean mayStart = wait.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
     String command =
         commandGate.map(gate -> gate.verify(update, rollout, catalog, mayStart)).orElse("");

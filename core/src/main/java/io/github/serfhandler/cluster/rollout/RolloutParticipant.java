@@ -46,7 +46,7 @@ public final class RolloutParticipant {
   private static final String ABORTED = "the version was rolled back manually";
 
   /** The time that the publisher needs to learn of a failure, and to respond. */
-  private static final long REPLY_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
+  private static final long REPLY_NANOS = Rollout.ROUND.multipliedBy(5).toNanos();
 
   /** The action that the caller must perform. */
   public enum Action {
@@ -409,6 +409,7 @@ public final class RolloutParticipant {
   /** Records that the node has rolled back to the published version. */
   public void onRolledBack(long now) {
     stagedVersion = stagedVersion == null ? null : stagedVersion.returned(fault);
+    relapsedAt = null;
     healthySince = null;
     pendingSince = now;
   }

@@ -64,17 +64,19 @@ final class Baseline {
    */
   Past of(String node, List<InstanceTraffic> instances, long stagedAt) {
     Past past = nodes.get(node);
-    if (past == null || past.stagedAt != stagedAt) {
-      past =
-          new Past(
-              past == null ? before(instances, stagedAt) : past.usual,
-              sum(instances, stagedAt - 15 * SECOND, stagedAt),
-              past == null
-                  ? instances.stream().anyMatch(one -> one.wasOutlierAt(stagedAt))
-                  : past.wasOutlier,
-              stagedAt);
-      nodes.put(node, past);
+    if (past != null && past.stagedAt == stagedAt) {
+      return past;
     }
+    RequestCounts latest = sum(instances, stagedAt - 15 * SECOND, stagedAt);
+    if (past == null) {
+      boolean wasOutlier = instances.stream().anyMatch(one -> one.wasOutlierAt(stagedAt));
+      past = new Past(before(instances, stagedAt), latest, wasOutlier, stagedAt);
+    } else {
+      // The waiting time may still be that of requests to the new version.
+      RequestCounts waited = new RequestCounts(0, 0, 0, 0, 0, 0, latest.waitMillis());
+      past = new Past(past.usual, latest.minus(waited), past.wasOutlier, stagedAt);
+    }
+    nodes.put(node, past);
     return past;
   }
 

@@ -375,9 +375,7 @@ final class BatchComparison {
       if (others.isEmpty() && baseline.wasFailing() && !rate.isFarAbove(past)) {
         return;
       }
-      boolean isCompared =
-          IntStream.range(0, 3).noneMatch(i -> third(others, seconds, i).isEmpty())
-              && !(effect == Effect.ERRORS && mayBeOverloaded(seconds));
+
       if (control.isEmpty() && effect != Effect.ERRORS) {
         // No other instance has requests, so the last ones with the old version must do.
 
@@ -396,8 +394,20 @@ final class BatchComparison {
                 rate,
                 past,
                 control,
-                isCompared));
+                isCompared(seconds)));
       }
+    }
+
+    /** Returns whether other instances were in use throughout, and did as well as before. */
+    private boolean isCompared(int seconds) {
+      FailureRate control = effect.rate(last(others, seconds));
+      boolean suffers =
+          effect != Effect.SLOW
+              && Effect.ERRORS.evidence(control, past, FailureRate.NONE) >= Effect.STRONG;
+      boolean dependsOnLoad = effect == Effect.ERRORS || effect == Effect.SLOW;
+      return !suffers
+          && IntStream.range(0, 3).noneMatch(i -> third(others, seconds, i).isEmpty())
+          && !(dependsOnLoad && mayBeOverloaded(seconds));
     }
 
     /** Returns whether the instances serve more requests than they used to, and than the others. */

@@ -286,6 +286,9 @@ public final class HealthGate {
       }
       Set<String> addresses = new HashSet<>(serving.values());
       addresses.addAll(inMaintenance);
+      if (expected == 0 && !addresses.isEmpty() && !brokenBefore.isEmpty()) {
+        return Result.HEALTHY; // One instance is better than the outage before the change.
+      }
       boolean isComplete = addresses.size() >= expected;
       Result result = Result.HEALTHY;
       for (Map.Entry<Integer, Result> one : unhealthy.entrySet()) {

@@ -166,7 +166,7 @@ class NodeRolloutsTest {
     report(HealthStatus.CRITICAL);
     node.step();
     assertShows(2);
-    clock.advance(Duration.ofSeconds(36));
+    clock.advance(Duration.ofSeconds(40));
   }
 
   private static BatchQuery query(long number, Window window) {
