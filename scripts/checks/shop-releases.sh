@@ -88,7 +88,6 @@ check_crashing_release() { check_broken_release crashing 's/^import os/import ab
 
 # The health check of this release passes.
 check_failing_release() {
-  allow_warning
   check_broken_release failing 's/^    session = .*/    raise web.HTTPInternalServerError()/' web
 }
 

@@ -76,33 +76,6 @@ public record BatchQuery(
     }
   }
 
-  /** Creates a query for a version that is meant to stop no service. */
-  public BatchQuery(
-      Key key,
-      Version version,
-      Optional<JsonObject> content,
-      Window window,
-      int batch,
-      String from,
-      String publisher,
-      Duration timeout,
-      long updatedNodes,
-      long nodes) {
-    this(
-        key,
-        version,
-        content,
-        window,
-        batch,
-        from,
-        publisher,
-        timeout,
-        updatedNodes,
-        nodes,
-        List.of(),
-        false);
-  }
-
   /** Returns the progress of the rolling update. */
   RolloutProgress progress() {
     return new RolloutProgress(

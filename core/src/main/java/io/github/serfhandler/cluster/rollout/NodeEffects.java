@@ -210,7 +210,10 @@ public final class NodeEffects {
     Observation observe(Optional<String> pendingWork, boolean isRead) {
       wasRead |= isRead;
       Progress progress = files.progress(key);
-      if (progress.hasFailed() && !baseline.broken().contains(progress.reason())) {
+      // A reload cannot succeed with an old version with which the application was already down.
+      boolean wasBroken =
+          isUndone ? !baseline.broken().isEmpty() : baseline.broken().contains(progress.reason());
+      if (progress.hasFailed() && !wasBroken) {
         return new Observation(Effects.FAILED, progress.reason() + brokenSince());
       }
       if (!isDone && pendingWork.isPresent()) {

@@ -414,7 +414,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     if (parts.isEmpty()) { // This node has none of the versions.
       return query.mustFetchContent()
           ? fetch(rollout(query.key()), query, position)
-          : new BatchResponse(State.READY, position.startsWith(Window.FIRST), 0, -1, "");
+          : unstaged(State.READY, position, "");
     }
     long ended = RollbackMarker.last(replica.store(), query.key(), query.version());
     Map<String, BatchResponse> answers = new TreeMap<>();
@@ -486,7 +486,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     boolean isKnown = known.participant.isStaged() || known.participant.hasFailed(query.version());
     String other = isKnown ? "" : other(query, together);
     if (!other.isEmpty()) {
-      return new BatchResponse(State.BUSY, position.startsWith(Window.FIRST), 0, -1, other);
+      return unstaged(State.BUSY, position, other);
     }
     known.progress = query.updatedNodes() > 0 ? query.progress() : null;
     known.heardAt = nanoTime.getAsLong();
@@ -571,7 +571,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         && replica.requiresSignature()
         && nanoTime.getAsLong() - stagesFrom < 0) {
       String reason = "the node has just started and is still syncing with other nodes";
-      return new BatchResponse(State.FETCHING, position.startsWith(Window.FIRST), 0, -1, reason);
+      return unstaged(State.FETCHING, position, reason);
     }
     if (action != Action.NONE && together.size() > 1) {
       pause();
@@ -591,15 +591,13 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private @Nullable BatchResponse fetch(KeyRollout known, BatchQuery query, String position) {
     replica.fetchOffered(
         query.key(), query.version(), query.from(), problem -> known.fetchProblem = problem);
-    String reason = known.fetchProblem;
-    return query.window().asks(position)
-        ? new BatchResponse(
-            State.FETCHING,
-            position.startsWith(Window.FIRST),
-            0,
-            -1,
-            reason.isEmpty() ? "no response from " + query.from() + " yet" : reason)
-        : null;
+    String problem = known.fetchProblem;
+    String reason = problem.isEmpty() ? "no response from " + query.from() + " yet" : problem;
+    return query.window().asks(position) ? unstaged(State.FETCHING, position, reason) : null;
+  }
+
+  private static BatchResponse unstaged(State state, String position, String reason) {
+    return new BatchResponse(state, position.startsWith(Window.FIRST), 0, -1, reason);
   }
 
   private @Nullable Version published(Key key) throws InterruptedException {

@@ -159,27 +159,31 @@ final class Peers {
 
   /**
    * Returns whether the version may have made a node leave, and must not reach further ones. That
-   * applies if the node had not passed the gate and its service has no instance to spare, or if
-   * most of the instances that were updated first have left, and at least two. A scale-in, in
-   * contrast, also removes many nodes without the version.
+   * applies if its service has no instance to spare, or if most of the instances that were updated
+   * first have left, and at least two. A scale-in, in contrast, also removes many nodes without the
+   * version.
    *
+   * @param hadPassed whether the node was last known to be healthy, which allows one more loss
    * @param updated the nodes that have staged the version, in that order
    */
   boolean isLossTooLarge(Peer gone, boolean hadPassed, Collection<Peer> updated) {
     boolean isScaleIn = BatchPlanner.UNAVAILABLE_DIVISOR * unchangedDepartures > all.size();
     List<Peer> alike =
         updated.stream().filter(peer -> !Collections.disjoint(peer.served, gone.served)).toList();
-    return (!isScaleIn && (haveFirstLeft(updated) || haveFirstLeft(alike)))
-        || (!hadPassed && gone.served.stream().anyMatch(service -> serving(service).size() < 2));
+    int tolerated = hadPassed ? 2 : 1;
+    int needed = hadPassed ? 1 : 2;
+    boolean usesKey = gone.position.startsWith(Window.FIRST);
+    return (!isScaleIn && (haveFirstLeft(updated, tolerated) || haveFirstLeft(alike, tolerated)))
+        || (usesKey && gone.served.stream().anyMatch(service -> serving(service).size() < needed));
   }
 
-  private boolean haveFirstLeft(Collection<Peer> ordered) {
+  private boolean haveFirstLeft(Collection<Peer> ordered, int tolerated) {
     int lost = 0;
     int remaining = 0;
     for (Peer peer : ordered) {
-      if (!hasLeft(peer)) {
+      if (all.containsKey(peer.name)) {
         remaining++;
-      } else if (++lost > Math.max(1, remaining)) {
+      } else if (++lost > Math.max(tolerated, remaining)) {
         return true;
       }
     }

@@ -172,13 +172,9 @@ final class RequestGate {
               .map(TrafficReport::seen)
               .reduce(FailureRate.NONE, FailureRate::plus));
       gaps.put(batch.number, unverified);
-      reports
-          .values()
-          .forEach(
-              report ->
-                  report
-                      .services()
-                      .forEach(one -> sums.merge(one.service(), one, RequestReport::plus)));
+      for (TrafficReport report : reports.values()) {
+        report.services().forEach(one -> sums.merge(one.service(), one, RequestReport::plus));
+      }
       findIdle();
       reports.forEach(
           (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
@@ -250,6 +246,7 @@ final class RequestGate {
 
     private boolean wasIdle(Regression one) {
       return !one.isServiceWide()
+          && one.others().failed() == 0
           && !one.past().isFarAbove(FailureRate.NONE)
           && isUntested(one.service());
     }
@@ -377,13 +374,7 @@ final class RequestGate {
 
     /** Delays the batch for a doubt until a limit, and returns whether the limit has expired. */
     private boolean hasExpired(String service, Effect effect, long limit) {
-      String symptom =
-          switch (effect) {
-            case ERRORS -> "fail";
-            case REDIRECTS, CLIENT_ERRORS -> "get a " + effect.word() + " status";
-            case SLOW -> "wait longer than before";
-          };
-      String doubt = "HAProxy saw requests to %s %s".formatted(service, symptom);
+      String doubt = "HAProxy saw requests to %s %s".formatted(service, effect.symptom());
       // Doubts that come and go must not delay the batch for ever.
       boolean hasExpired =
           age(service, effect) >= limit

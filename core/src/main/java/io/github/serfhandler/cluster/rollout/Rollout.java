@@ -346,12 +346,7 @@ public final class Rollout {
           } else if (!answer.isFaulty() && experiment.isCauseUnclear()) {
             failInconclusive("on %s, %s".formatted(node, answer.reasonText()));
           } else {
-            failed(
-                how,
-                node,
-                answer.reasonText(),
-                describeFault(node, answer),
-                /* isFromNode= */ true);
+            failed(how, node, answer.reasonText(), /* isFromNode= */ true);
           }
         }
         case READY -> {
@@ -384,12 +379,7 @@ public final class Rollout {
 
   /** Fails the rolling update because of a fault that the node itself cannot see. */
   void failOn(String node, String reason) {
-    failed(
-        FailureKind.FAILED,
-        node,
-        reason,
-        "the update failed on %s: %s".formatted(node, reason),
-        /* isFromNode= */ false);
+    failed(FailureKind.FAILED, node, reason, /* isFromNode= */ false);
   }
 
   /** Fails the rolling update because of a symptom whose cause remains unknown. */
@@ -413,15 +403,17 @@ public final class Rollout {
         : "the update failed on %s: %s".formatted(node, answer.reasonText());
   }
 
-  private void failed(
-      FailureKind how, String node, String reason, String text, boolean isFromNode) {
-    int number =
-        batches.stream()
-            .filter(one -> one.nodes().contains(node))
-            .mapToInt(Batch::number)
-            .findAny()
-            .orElse(batch);
-    fail(new Failure(how, text, new FailedBatch(number, node, reason, isFromNode), false));
+  private void failed(FailureKind how, String node, String reason, boolean isFromNode) {
+    String text = "the update failed on %s: %s".formatted(node, reason);
+    fail(new Failure(how, text, new FailedBatch(batchOf(node), node, reason, isFromNode), false));
+  }
+
+  private int batchOf(String node) {
+    return batches.stream()
+        .filter(one -> one.nodes().contains(node))
+        .mapToInt(Batch::number)
+        .max()
+        .orElse(batch);
   }
 
   private static String rejection(String node, BatchResponse answer) {
@@ -538,16 +530,12 @@ public final class Rollout {
     }
     String stage =
         "batch %d of %d staged on %s".formatted(batch, Math.max(batch, planned), Names.of(nodes));
+    Stream<Peer> offered = peers.all().stream().filter(peer -> peer.isOffered);
     String detail =
         experiment
             .describe()
             .or(this::fetching)
-            .or(
-                () ->
-                    peers.all().stream()
-                        .filter(peer -> peer.isOffered)
-                        .flatMap(peer -> describeWait(peer).stream())
-                        .findFirst())
+            .or(() -> offered.flatMap(peer -> describeWait(peer).stream()).findFirst())
             .or(this::describeQuiet)
             .or(() -> Optional.of(hold).filter(reason -> !reason.isEmpty() && isSoaked()))
             .orElse("waiting for the soak time of %d s".formatted(soakSeconds));
@@ -949,12 +937,11 @@ public final class Rollout {
           if (answer != null && peer.isFetching()) {
             fail(FailureKind.NOT_NOW, describeFetching(peer.name, answer));
           } else {
-            failed(
-                FailureKind.NOT_NOW, // The node may have stopped for an unrelated reason.
-                peer.name,
-                "the node stopped responding",
-                peer.name + " stopped responding",
-                /* isFromNode= */ true);
+            // The node may have stopped for an unrelated reason.
+            FailedBatch silent =
+                new FailedBatch(batchOf(peer.name), peer.name, "the node stopped responding", true);
+            fail(
+                new Failure(FailureKind.NOT_NOW, peer.name + " stopped responding", silent, false));
           }
         }
       }

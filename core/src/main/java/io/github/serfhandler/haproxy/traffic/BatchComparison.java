@@ -91,23 +91,20 @@ final class BatchComparison {
   private FailureRate seen = FailureRate.NONE;
   private boolean isBatchUsed;
 
-  /**
-   * Groups the instances, and lets them {@linkplain InstanceTraffic#follow follow} the update.
-   *
-   * @param batches the batch of each updated node, by alias
-   */
+  /** Groups the instances, and lets them {@linkplain InstanceTraffic#follow follow} the update. */
   BatchComparison(
-      String service,
+      ServiceTraffic traffic,
       Collection<InstanceTraffic> instances,
       ClientResults results,
-      Map<String, Batch> batches,
-      Batch current,
-      Baseline baseline,
+      UpdateWatches.Watch watch,
       TrafficQuery query,
       long now) {
-    this.service = service;
-    this.current = current;
-    this.baseline = baseline;
+    long start = watch.batches.firstEntry().getValue().stagedAt;
+    this.service = traffic.service();
+    this.current = watch.batches.lastEntry().getValue();
+    this.baseline =
+        watch.baselines.computeIfAbsent(
+            traffic, first -> new Baseline(instances, results.history, start));
     this.accepted = query.accepted();
     this.now = now;
     this.clients =
@@ -123,7 +120,7 @@ final class BatchComparison {
         .collect(Collectors.groupingBy(InstanceTraffic::alias))
         .forEach(
             (node, own) -> {
-              Batch batch = batches.get(node);
+              Batch batch = watch.nodes.get(node);
               if (query.times().phase() == RequestQuery.Phase.ROLLED_BACK
                   && (batch != null || node.equals(query.control()))) {
                 own.forEach(one -> one.forgetSince(baseline.start));
@@ -385,16 +382,10 @@ final class BatchComparison {
       if (evidence >= Effect.WEAK) {
         boolean isCertain =
             isWarm && evidence >= Effect.CERTAIN && isLasting(rate, seconds, evidence);
+        String node = others.isEmpty() ? "" : mostAffected(seconds);
         found.add(
             new Regression(
-                service,
-                others.isEmpty() ? "" : mostAffected(seconds),
-                effect,
-                isCertain,
-                rate,
-                past,
-                control,
-                isCompared(seconds)));
+                service, node, effect, isCertain, rate, past, control, isCompared(seconds)));
       }
     }
 

@@ -9,13 +9,13 @@ import java.util.stream.Stream;
 /** A way in which a new configuration can make a service worse for its clients. */
 public enum Effect {
   /** More requests fail: one percentage point more, and one and a half times the odds. */
-  ERRORS("errors"),
+  ERRORS("errors", "fail"),
   /** Most responses have a 3xx status, and far more than before. */
-  REDIRECTS("3xx"),
+  REDIRECTS("3xx", "get a 3xx status"),
   /** Most responses have a 4xx status, and far more than before. */
-  CLIENT_ERRORS("4xx"),
+  CLIENT_ERRORS("4xx", "get a 4xx status"),
   /** Requests wait four times as long on average, and about a tenth of a second longer. */
-  SLOW("slow");
+  SLOW("slow", "wait longer than before");
 
   // Levels of evidence. Chance reaches them in one of 40, 4,000 and 16 million comparisons.
   public static final double WEAK = 2;
@@ -29,9 +29,16 @@ public enum Effect {
   private static final int MIN_WAIT_SECONDS = 3;
 
   private final String word;
+  private final String symptom;
 
-  Effect(String word) {
+  Effect(String word, String symptom) {
     this.word = word;
+    this.symptom = symptom;
+  }
+
+  /** Returns what the affected requests do. */
+  public String symptom() {
+    return symptom;
   }
 
   /** Returns the name of the effect in messages and in the option {@code --accept}. */
@@ -97,11 +104,9 @@ public enum Effect {
   /** Describes a comparison as the rest of a sentence that begins with "HAProxy saw". */
   public String describe(String service, FailureRate own, FailureRate past, FailureRate others) {
     String seen =
-        switch (this) {
-          case ERRORS -> "%s to %s fail".formatted(own, service);
-          case REDIRECTS, CLIENT_ERRORS -> "%s to %s get a %s status".formatted(own, service, word);
-          case SLOW -> "requests to %s wait %s on average".formatted(service, amount(own));
-        };
+        this == SLOW
+            ? "requests to %s wait %s on average".formatted(service, amount(own))
+            : "%s to %s %s".formatted(own, service, symptom);
     List<String> references = new ArrayList<>();
     if (!past.isEmpty()) {
       references.add(amount(past) + " before the update");

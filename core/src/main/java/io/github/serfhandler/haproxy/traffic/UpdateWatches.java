@@ -40,7 +40,8 @@ public final class UpdateWatches {
     }
   }
 
-  private static final class Watch {
+  /** One update. Its nodes are stored by alias. */
+  static final class Watch {
     final NavigableMap<Integer, Batch> batches = new TreeMap<>();
     final Map<String, Batch> nodes = new HashMap<>();
     final IdentityHashMap<ServiceTraffic, Baseline> baselines = new IdentityHashMap<>();
@@ -71,14 +72,8 @@ public final class UpdateWatches {
   public synchronized TrafficReport report(
       TrafficQuery query, List<ServiceTraffic> services, long now) {
     if (query.batch() == 0) {
-      return new TrafficReport(
-          0,
-          canaries(query, services, now),
-          FailureRate.NONE,
-          List.of(),
-          List.of(),
-          List.of(),
-          true);
+      List<String> nodes = canaries(query, services, now);
+      return new TrafficReport(0, nodes, FailureRate.NONE, List.of(), List.of(), List.of(), true);
     }
     watches
         .values()
@@ -94,38 +89,23 @@ public final class UpdateWatches {
     for (ServiceTraffic service : services) {
       service.inspect(
           (instances, clients) -> {
-            if (isOfProduct(service, query)
-                || instances.stream().anyMatch(one -> watch.nodes.containsKey(one.alias()))) {
-              Baseline baseline =
-                  watch.baselines.computeIfAbsent(
-                      service,
-                      first ->
-                          new Baseline(
-                              instances,
-                              clients.history,
-                              watch.batches.firstEntry().getValue().stagedAt));
-              BatchComparison comparison =
-                  new BatchComparison(
-                      service.service(),
-                      instances,
-                      clients,
-                      watch.nodes,
-                      watch.batches.lastEntry().getValue(),
-                      baseline,
-                      query,
-                      now);
-              comparison.shareClients(!query.control().isEmpty());
-              comparison.report().ifPresent(reports::add);
-              if (comparison.isBatchIdle()) {
-                // Only the coordinator knows whether the batch runs an instance that was never
-                // used.
-                idle.add(
-                    comparison.hasBatch() ? 0 : idle.size(), TrafficQuery.alias(service.service()));
-              }
-              comparison.regressions().stream()
-                  .filter(one -> isOfProduct(service, query) || !one.isServiceWide())
-                  .forEach(regressions::add);
+            boolean isOwn = isOfProduct(service, query);
+            if (!isOwn
+                && instances.stream().noneMatch(one -> watch.nodes.containsKey(one.alias()))) {
+              return;
             }
+            BatchComparison comparison =
+                new BatchComparison(service, instances, clients, watch, query, now);
+            comparison.shareClients(!query.control().isEmpty());
+            comparison.report().ifPresent(reports::add);
+            if (comparison.isBatchIdle()) {
+              // Only the coordinator knows whether the batch runs an instance that was never used.
+              idle.add(
+                  comparison.hasBatch() ? 0 : idle.size(), TrafficQuery.alias(service.service()));
+            }
+            comparison.regressions().stream()
+                .filter(one -> isOwn || !one.isServiceWide())
+                .forEach(regressions::add);
           });
     }
     if (query.times().phase() == Phase.ROLLED_BACK) {

@@ -181,7 +181,9 @@ class NodeRolloutsTest {
         "a",
         Duration.ofMinutes(1),
         0,
-        0);
+        0,
+        List.of(),
+        false);
   }
 
   private BatchResponse send(long number, Window window) throws InterruptedException {
@@ -230,7 +232,9 @@ class NodeRolloutsTest {
             "a",
             Duration.ofMinutes(1),
             0,
-            0);
+            0,
+            List.of(),
+            false);
     return BatchResponse.parse(node.answer(query.payload(Optional.empty()), "web1"));
   }
 
@@ -321,7 +325,9 @@ class NodeRolloutsTest {
             query.publisher(),
             query.timeout(),
             having,
-            20);
+            20,
+            List.of(),
+            false);
     byte[] unused = node.answer(full.payload(Optional.empty()), "web1");
     node.step();
   }
@@ -385,7 +391,9 @@ class NodeRolloutsTest {
             "b",
             query.timeout(),
             0,
-            0);
+            0,
+            List.of(),
+            false);
     sendProgress(2, OTHERS, 7);
     BatchResponse busy = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
     assertThat(busy.state()).isEqualTo(State.BUSY);
@@ -410,7 +418,9 @@ class NodeRolloutsTest {
             name,
             Duration.ofMinutes(1),
             0,
-            0);
+            0,
+            List.of(),
+            false);
     return BatchResponse.parse(node.answer(question.payload(Optional.empty()), "web1")).state();
   }
 
@@ -702,7 +712,18 @@ class NodeRolloutsTest {
     }
     BatchQuery deletion =
         new BatchQuery(
-            KEY, Version.ofDeletion(2), Optional.empty(), ALL, 1, "db1", "a", Duration.ZERO, 0, 0);
+            KEY,
+            Version.ofDeletion(2),
+            Optional.empty(),
+            ALL,
+            1,
+            "db1",
+            "a",
+            Duration.ZERO,
+            0,
+            0,
+            List.of(),
+            false);
     assertThatThrownBy(() -> node.answer(deletion.payload(Optional.empty()), "web1"))
         .hasMessageContaining("c is missing");
   }
@@ -718,7 +739,9 @@ class NodeRolloutsTest {
         "a",
         Duration.ofMinutes(1),
         0,
-        0);
+        0,
+        List.of(),
+        false);
   }
 
   private BatchResponse offer(long number, Window window) throws InterruptedException {

@@ -11,6 +11,7 @@ import io.github.serfhandler.cluster.rollout.RolloutParticipant.Action;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
 import io.github.serfhandler.config.Version;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,18 @@ class RolloutParticipantTest {
 
   private static BatchQuery query(Version version, Window window, String publisher) {
     return new BatchQuery(
-        KEY, version, Optional.empty(), window, 3, "db1", publisher, Duration.ofMinutes(1), 0, 0);
+        KEY,
+        version,
+        Optional.empty(),
+        window,
+        3,
+        "db1",
+        publisher,
+        Duration.ofMinutes(1),
+        0,
+        0,
+        List.of(),
+        false);
   }
 
   private Action hear(Version version, Window window, String publisher, long now) {
@@ -113,7 +125,8 @@ class RolloutParticipantTest {
   void thePublisherCannotChangeTheTimeout() {
     take(0);
     BatchQuery changed =
-        new BatchQuery(KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO, 0, 0);
+        new BatchQuery(
+            KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO, 0, 0, List.of(), false);
     assertThat(node.onQuery(changed, OLD, "0web1", "", SECOND)).isEqualTo(Action.NONE);
     assertThat(node.observe(new NodeEffects.Observation(Effects.PENDING, "starting"), 59 * SECOND))
         .isEqualTo(Action.NONE);
@@ -138,7 +151,9 @@ class RolloutParticipantTest {
             "a",
             Duration.ofMinutes(1),
             0,
-            0);
+            0,
+            List.of(),
+            false);
     assertThat(node.onQuery(old, OLD, "0web1", "", 100 * SECOND)).isEqualTo(Action.NONE);
     assertThat(node.isStaged()).isTrue();
     assertThat(node.remaining(100 * SECOND)).isEqualTo(260 * SECOND);

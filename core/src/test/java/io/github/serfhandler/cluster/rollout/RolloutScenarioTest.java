@@ -148,6 +148,52 @@ class RolloutScenarioTest {
     assertThat(run()).matches(Result::isPublished);
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"1, true", "1, false", "3, true", "3, false"})
+  void publishesAlthoughADependencyFailsDuringTheLastBatch(int instances, boolean failsChecks) {
+    behindBalancer(instances);
+    scenario.dependencyFailure = new Period(instances, 4, 60);
+    scenario.checksUseDependency = failsChecks;
+    assertThat(run()).matches(it -> it.isPublished() && it.running() == instances);
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"NONE, true", "NONE, false", "ALL_ERRORS, true", "ALL_ERRORS, false"})
+  void judgesACommitOnlyAfterAnOutageThatOutlastsTheTimeout(Fault fault, boolean failsChecks) {
+    behindBalancer(3);
+    scenario.isFromSource = true;
+    scenario.fault = fault;
+    scenario.dependencyFailure = new Period(1, 0, 500);
+    scenario.checksUseDependency = failsChecks;
+    assertThat(run())
+        .matches(
+            it ->
+                it.isPublished() == (fault == Fault.NONE)
+                    && it.seconds() > 500
+                    && it.harmedBatches() <= 1);
+  }
+
+  @Test
+  void keepsAFixThatStartsOnlySomeOfTheInstances() {
+    behindBalancer(2);
+    scenario.processes = 2;
+    scenario.registration = Registration.NEW_PORT;
+    scenario.outageSeconds = 40;
+    scenario.oldStarts = false;
+    scenario.fault = Fault.ONE_MISSING;
+    scenario.faultDelay = 5;
+    assertThat(run()).matches(it -> it.isPublished() && it.running() == 2);
+  }
+
+  @Test
+  void replacesOneCanaryThatLeavesForAnotherReason() {
+    behindBalancer(4);
+    scenario.departure = new Period(1, 4, Scenario.FOR_EVER);
+    assertThat(repeat(3)).allMatch(it -> it.isPublished() && it.running() == 3);
+  }
+
   @Test
   void holdsTheCanaryUntilTheLoadBalancerHasReported() {
     behindBalancer(3);
@@ -234,6 +280,7 @@ class RolloutScenarioTest {
   @ParameterizedTest
   @CsvSource({
     "UNAUTHORIZED, service0:4xx",
+    "REDIRECT_LOOP, service0:3xx",
     "FEW_ERRORS, service0:errors",
     "ALL_ERRORS, service0:errors",
     "SLOW, service0:slow",

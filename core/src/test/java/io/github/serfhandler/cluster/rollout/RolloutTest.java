@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -176,6 +177,24 @@ class RolloutTest {
     return nodes.stream()
         .map(name -> new Member(name, !name.equals(failed), List.of(), List.of()))
         .toList();
+  }
+
+  /** The version breaks shop/api without failing its check, and shop/web depends on it. */
+  @ParameterizedTest
+  @CsvSource({"shop/api, false", "shop/web, true"})
+  void aRollbackWaitsOnlyForTheRecoveryOfTheSameService(String service, boolean waits) {
+    rollout.members(
+        List.of(
+            new Member("web3", true, List.of(service), List.of()),
+            new Member("web4", true, List.of("shop/web"), List.of())),
+        0);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.STATUS_REQUEST);
+    rollout.answered("web3", new BatchResponse(State.LENT, true, 1, 60, ""), 1);
+    rollout.answered("web4", new BatchResponse(State.LENT, true, 2, -1, "status 500"), 1);
+    rollout.fail("interrupted");
+    assertThat(rollout.step(2).expected()).containsExactly("web4");
+    rollout.answered("web4", new BatchResponse(State.RETURNED, true, 0, -1, ""), 3);
+    assertThat(rollout.step(4).expected().contains("web3")).isNotEqualTo(waits);
   }
 
   @Test

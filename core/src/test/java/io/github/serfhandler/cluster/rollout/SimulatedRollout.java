@@ -256,7 +256,9 @@ final class SimulatedRollout {
               "p" + number,
               Duration.ofMinutes(2),
               0,
-              0);
+              0,
+              List.of(),
+              false);
       for (SimulatedNode node : nodes) {
         if (arrives(node)) {
           at(now + Gossip.delay(nodes.size(), random), () -> receive(node, query, number));
