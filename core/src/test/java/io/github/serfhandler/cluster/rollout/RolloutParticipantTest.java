@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RolloutParticipantTest {
   private static final Window ALL = new Window(Window.FIRST, Window.LAST, Window.LAST);
@@ -22,20 +24,23 @@ class RolloutParticipantTest {
 
   private final RolloutParticipant node = new RolloutParticipant();
 
-  private static BatchQuery query(Version version, Window window, String publisher) {
+  private int batch = 3;
+  private boolean isCauseUnclear;
+
+  private BatchQuery query(Version version, Window window, String publisher) {
     return new BatchQuery(
         KEY,
         version,
         Optional.empty(),
         window,
-        3,
+        batch,
         "db1",
         publisher,
         Duration.ofMinutes(1),
         0,
         0,
         List.of(),
-        false);
+        isCauseUnclear);
   }
 
   private Action hear(Version version, Window window, String publisher, long now) {
@@ -213,6 +218,49 @@ class RolloutParticipantTest {
     assertThat(hear(any, Window.STATUS_REQUEST, "c", 12 * SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(any, "c", 12 * SECOND).state()).isEqualTo(State.BUSY);
     assertThat(hear(any, NOBODY, "c", 12 * SECOND)).isEqualTo(Action.ROLL_BACK);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, 4, false, TAKE", "a, 3, false, NONE", "b, 4, false, NONE", "a, 4, true, NONE"})
+  void onlyALaterBatchOfTheSamePublisherEndsAnExperiment(
+      String publisher, int next, boolean isAborted, Action expected) {
+    take(0);
+    assertThat(hear(NEW, NOBODY, "a", 1)).isEqualTo(Action.ROLL_BACK);
+    node.onRolledBack(1);
+    if (isAborted) {
+      assertThat(hear(Version.ofDeletion(NEW.number()), Window.TAKEOVER, "c", 2))
+          .isEqualTo(Action.NONE);
+    }
+    batch = next;
+    assertThat(hear(NEW, ALL, publisher, 3)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 14", "true, 61"})
+  void aFailingCheckIsRememberedOnlyIfItIsNotShared(boolean isShared, long seconds) {
+    isCauseUnclear = isShared;
+    take(0);
+    work(0);
+    NodeEffects.Observation failing =
+        new NodeEffects.Observation(Effects.FAILED, "status 500", "shop/web", 4 * SECOND);
+    for (long second = 0; second < seconds; second++) {
+      assertThat(node.observe(failing, second * SECOND)).isEqualTo(Action.NONE);
+    }
+    assertThat(node.observe(failing, seconds * SECOND)).isEqualTo(Action.ROLL_BACK);
+    assertThat(node.fault().isEmpty()).isEqualTo(isShared);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, ROLL_BACK", "true, NONE"})
+  void onlyAnUnhealthyNodeRollsBackBeforeItsBatch(boolean isHealthy, Action expected) {
+    take(0);
+    if (isHealthy) {
+      work(0);
+    }
+    assertThat(hear(NEW, new Window("1", "1", "1"), "a", 1))
+        .as("a resumption")
+        .isEqualTo(Action.NONE);
+    assertThat(hear(NEW, new Window("1", "2", "1"), "a", 1)).isEqualTo(expected);
   }
 
   @Test

@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.antientropy.Gossip;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,6 +146,7 @@ class RolloutSimulationTest {
 
   @Test
   void nodesMayJoinLeaveAndReturnInTheMiddle() {
+    List<String> results = new ArrayList<>();
     for (int seed = 0; seed < 20; seed++) {
       SimulatedRollout cluster = new SimulatedRollout(12, 2, seed);
       cluster.gossip = LOSSY;
@@ -159,8 +162,13 @@ class RolloutSimulationTest {
       }
       cluster.runTo(350 * SECOND);
       assertEnded(cluster);
-      assertThat(cluster.results).containsEntry(publisher, "published");
+      results.add(Objects.requireNonNull(cluster.results.get(publisher)));
     }
+    // If chance picks the first updated instances, that looks like an effect of the version.
+    assertThat(results)
+        .filteredOn(result -> !result.equals("published"))
+        .hasSizeLessThanOrEqualTo(1)
+        .allMatch(result -> result.contains("left the cluster"));
   }
 
   @ParameterizedTest

@@ -149,6 +149,16 @@ class HealthGateTest {
   }
 
   @Test
+  void aJobMayEndButNotFailOnANodeThatDoesNotUseTheChange() {
+    HealthGate gate = begin();
+    run(1, FAILS);
+    assertThat(gate.result(/* isUsed= */ false).reason()).contains("unhealthy");
+    deregister();
+    assertThat(gate.result(/* isUsed= */ false).reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true)).isEqualTo(MISSING);
+  }
+
+  @Test
   void waitsForEveryInstanceEvenWithoutChecks() {
     services.registrar().register(web(8081));
     HealthGate gate = begin();

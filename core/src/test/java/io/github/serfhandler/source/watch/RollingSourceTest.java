@@ -52,6 +52,8 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   private final InMemorySource store = new InMemorySource();
   private BatchResponse answer = WORKS;
   private int queries;
+  private int lostQueries;
+  private final Set<String> askedKeys = new HashSet<>();
   private final List<Update> markers = new ArrayList<>();
 
   /** The keys whose values the other node does not accept. */
@@ -89,6 +91,10 @@ class RollingSourceTest implements RolloutCoordinator.Host {
     QueryRequest request = question.build();
     queries++;
     String key = JsonValue.parse(request.payload().bytes()).asObject().required("k").asText();
+    askedKeys.add(key);
+    if (queries <= lostQueries) {
+      return;
+    }
     boolean isRejected = !rejected.isEmpty() && (rejected.contains(key) || key.equals("+"));
     BatchResponse rejection = new BatchResponse(State.REJECTED, true, 0, -1, "/a: type");
     answers.accept("web2", Payload.of((isRejected ? rejection : answer).payload()));
@@ -155,6 +161,24 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       assertThat(node.sent).hasSize(50);
       assertThat(queries).isLessThan(10);
       assertThat(node.warnings()).isEmpty();
+    }
+  }
+
+  @Test
+  void keepsChangesTogetherWhileNoUpdateCanStart() throws Exception {
+    lostQueries = 20;
+    try (WatchingNode node = node(DeletePolicy.ON)) {
+      offering = node;
+      for (String key : List.of("shop/a", "shop/b")) {
+        store.put(key, "{\"a\":1}");
+        node.receive(key, 1, "{\"a\":0}");
+      }
+      node.list();
+      node.leadRollouts();
+      assertThat(node.sent).hasSize(2);
+      assertThat(askedKeys).containsExactly("+");
+      assertThat(node.warnings()).isNotEmpty().allMatch(line -> line.endsWith("; retrying"));
+      assertThat(node.follower.problems()).isEmpty();
     }
   }
 
