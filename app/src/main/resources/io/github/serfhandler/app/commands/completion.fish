@@ -186,7 +186,7 @@ complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" 
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback"' -l rolling -d 'update one node, then the rest in batches; roll back if a batch fails'
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback"' -l soak -x -d 'with --rolling, how long a batch must stay healthy before the next (default 10s)'
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback"' -l verify -x -d 'with --rolling, a shell command that must succeed after each batch'
-complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback"' -l accept -x -d 'with --rolling, intended effects, as PRODUCT/SERVICE:stopped, :errors, :4xx or :slow'
+complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback"' -l accept -x -d 'with --rolling, intended effects, as PRODUCT/SERVICE:stopped, :errors, :3xx, :4xx or :slow'
 complete -c serf-handler -n '__serf_handler_typed "config publish"' -r -F -d 'PRODUCT KEY [FILE]'
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a set -d 'sets fields of a key, creating the key if necessary'
 complete -c serf-handler -n '__serf_handler_typed "config set"' -l remove -x -d 'remove a field; may be repeated'

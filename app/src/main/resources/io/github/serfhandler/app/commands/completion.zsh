@@ -351,7 +351,7 @@ _serf-handler() {
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
     flags+=('*--verify=[with --rolling, a shell command that must succeed after each batch]:COMMAND:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
-    flags+=('*--accept=[with --rolling, intended effects, as PRODUCT/SERVICE\:stopped, \:errors, \:4xx or \:slow]:EFFECTS:()')
+    flags+=('*--accept=[with --rolling, intended effects, as PRODUCT/SERVICE\:stopped, \:errors, \:3xx, \:4xx or \:slow]:EFFECTS:()')
   [[ $command == ('config publish') ]] &&
     flags+=('*:PRODUCT KEY \[FILE\]:_files')
   [[ $command == ('config'|'help config') ]] &&

@@ -86,10 +86,7 @@ final class Experiment {
 
   Optional<String> describe() {
     return Optional.ofNullable(control())
-        .map(
-            peer ->
-                "inconclusive, so %s returns to the old version for comparison: %s"
-                    .formatted(peer.name, symptom));
+        .map(peer -> "inconclusive, so " + peer.name + " rolls back for comparison");
   }
 
   /** Returns whether all updated services are affected, and have instances without the version. */

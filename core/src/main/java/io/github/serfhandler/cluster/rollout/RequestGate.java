@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -77,6 +78,9 @@ final class RequestGate {
 
   private Map<String, Long> doubts = new HashMap<>();
 
+  /** The services that became worse. If the update succeeds, it was not the cause. */
+  private final Set<String> outages = new TreeSet<>();
+
   /** What remained unverified in the last round of each batch. */
   private final Map<Integer, List<String>> gaps = new TreeMap<>();
 
@@ -111,7 +115,10 @@ final class RequestGate {
 
   /** Returns one sentence for each thing that the gate could not verify. */
   List<String> gaps() {
-    return gaps.values().stream().flatMap(List::stream).distinct().toList();
+    Stream<String> passed =
+        outages.stream()
+            .map(name -> name + " became worse for a while, but that did not follow the version");
+    return Stream.concat(gaps.values().stream().flatMap(List::stream), passed).distinct().toList();
   }
 
   /**
@@ -175,7 +182,9 @@ final class RequestGate {
       for (TrafficReport report : reports.values()) {
         report.services().forEach(one -> sums.merge(one.service(), one, RequestReport::plus));
       }
-      findIdle();
+      if (batch.control.isEmpty()) {
+        findIdle();
+      }
       reports.forEach(
           (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
       sums.values().forEach(this::judgeSum);
@@ -262,6 +271,7 @@ final class RequestGate {
 
     private void decide(Regression one, List<String> observers, boolean isLate) {
       String symptom = describe(observers, one.describe(), one.service(), one.effect());
+      outages.add(one.service());
       // Weak evidence against the batch arises by chance during a long outage.
       boolean isConvincing =
           !affected().contains(one.service()) || one.evidence() >= Effect.CERTAIN;
@@ -300,10 +310,13 @@ final class RequestGate {
                           .anyMatch(it -> it.service().equals(service)))
               .map(Map.Entry::getKey)
               .toList();
-      if (sum.past().share() > 0.5 && sum.warm().share() > 0.5) {
+      FailureRate all = sum.warm().plus(sum.others());
+      if (all.isFarAbove(FailureRate.NONE)
+          && all.failed() >= MIN_REQUESTS
+          && sum.past().evidenceAbove(sum.warm()) < Effect.STRONG) {
         isBlind = true;
         unverified.add(
-            "most requests to %s failed both before and after the update".formatted(service));
+            "requests to %s were already failing, which can hide a fault".formatted(service));
       }
       State state = sum.worst().state();
       boolean failedInWarmUp =

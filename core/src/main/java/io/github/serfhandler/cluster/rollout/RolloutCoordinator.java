@@ -464,9 +464,8 @@ public final class RolloutCoordinator {
     String requests = requestGate.verify(update, rollout, host.nanoTime());
     String experiment = rollout.experiment().verify(rollout, host.nanoTime());
     String wait = requests.isEmpty() ? experiment : requests;
-    if (needsRecovery
-        && rollout.isSoaked()
-        && (requestGate.isBlind || rollout.experiment().isBlind())) {
+    boolean mayStart = wait.isEmpty() && rollout.isSoaked();
+    if (needsRecovery && mayStart && (requestGate.isBlind || rollout.experiment().isBlind())) {
       rollout.fail("the outage that made the last attempt inconclusive has not ended");
     }
     if (needsRecovery
@@ -474,9 +473,13 @@ public final class RolloutCoordinator {
         && host.nanoTime() - rollout.startedAt() < options.timeout().toNanos()) {
       return "observing the canary, because the last attempt was inconclusive";
     }
-    boolean mayStart = wait.isEmpty() && rollout.isSoaked() && rollout.failure().isEmpty();
+
     String command =
-        commandGate.map(gate -> gate.verify(update, rollout, catalog, mayStart)).orElse("");
+        commandGate
+            .map(
+                gate ->
+                    gate.verify(update, rollout, catalog, mayStart && rollout.failure().isEmpty()))
+            .orElse("");
     return wait.isEmpty() ? command : wait;
   }
 

@@ -100,13 +100,13 @@ class SimulatedNode {
 
   private void show(Version version) {
     if (!version.hasContentOf(running)) {
-      apply(version);
+      apply();
     }
     running = version;
   }
 
   /** Passes changed content to the application. */
-  private void apply(Version version) {
+  private void apply() {
     wasInUse = !isDown() || (isRestarting() && wasInUse);
     restartsUntil = cluster.now + cluster.restartTime();
     cluster.restarts(this);
