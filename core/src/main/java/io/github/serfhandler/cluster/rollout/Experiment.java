@@ -34,7 +34,14 @@ final class Experiment {
   /** Whether the subject has been told to stage the version again. */
   private boolean isRestaged;
 
+  /** Whether the symptom ended soon after the subject had rolled back. */
   private boolean hasHelped;
+
+  /**
+   * Whether the subject had a service's only updated instance. Others would not recover with it.
+   */
+  private boolean isOnlyInstance;
+
   private String symptom = "";
 
   /** When the subject was last told to change its version. */
@@ -124,17 +131,17 @@ final class Experiment {
       Peer peer = Objects.requireNonNull(peers.get(node));
       subject = peer;
       symptom = found;
-      // If other updated instances recover too, the rollback cannot be the reason.
-      hasHelped =
+      hasHelped = true;
+      isOnlyInstance =
           peer.served.isEmpty()
               || peer.served.stream()
                   .anyMatch(service -> unchanged(service).equals(peers.serving(service)));
       changedAt = now;
       onsetNanos =
-          peer.offeredAt == null ? timeoutNanos : Math.min(2 * timeoutNanos, now - peer.offeredAt);
+          peer.offeredAt == null ? timeoutNanos : Math.min(timeoutNanos, now - peer.offeredAt);
     } else if (!isRestaged) {
       hasHelped &= !isControlSettled();
-    } else if (hasHelped) {
+    } else if (hasHelped && isOnlyInstance) {
       rollout.failOn(
           subject.name,
           "the fault ended with the old version and returned with the new one: " + found);

@@ -466,7 +466,8 @@ public final class RolloutCoordinator {
     String wait = requests.isEmpty() ? experiment : requests;
     boolean mayStart = wait.isEmpty() && rollout.isSoaked();
     if (needsRecovery && mayStart && (requestGate.isBlind || rollout.experiment().isBlind())) {
-      rollout.fail("the outage that made the last attempt inconclusive has not ended");
+      rollout.fail(
+          "the outage that made the last attempt inconclusive has not ended; to proceed anyway, publish the value with --rolling");
     }
     if (needsRecovery
         && rollout.batch() == 1

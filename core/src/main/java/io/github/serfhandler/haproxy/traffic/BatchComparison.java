@@ -46,7 +46,7 @@ final class BatchComparison {
   private static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60, 120);
 
   /** With this factor of additional load, errors may come from the load. */
-  private static final double MORE_LOAD = 1.2;
+  private static final double MORE_LOAD = 1.1;
 
   // How many seconds an effect must last to be certain.
   private static final int LARGE_RISE_SECONDS = 3;

@@ -59,8 +59,8 @@ public enum Effect {
     long seconds = counts.waitMillis() / 1000;
     return switch (this) {
       case ERRORS -> counts.completed();
-      case REDIRECTS -> new FailureRate(counts.redirects(), counts.forClients().total());
-      case CLIENT_ERRORS -> new FailureRate(counts.clientErrors(), counts.forClients().total());
+      case REDIRECTS -> new FailureRate(counts.redirects(), counts.succeeded());
+      case CLIENT_ERRORS -> new FailureRate(counts.clientErrors(), counts.succeeded());
       case SLOW -> new FailureRate(seconds, seconds + counts.withUnanswered().total());
     };
   }
