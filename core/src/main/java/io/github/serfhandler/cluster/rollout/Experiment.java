@@ -158,12 +158,14 @@ final class Experiment {
     if (subject == null || peers.hasLeft(subject)) {
       return "";
     }
-    // A node of an earlier release, or one whose daemon has restarted, does not stage it again.
-    boolean hasChanged =
-        isRestaged
-            ? subject.isIn(State.LENT)
-            : subject.isIn(State.RETURNED) && subject.isHealthyFor(0);
-    if (!hasChanged && now - changedAt > timeoutNanos) {
+    boolean isBack = subject.isIn(State.RETURNED) && subject.isHealthyFor(0);
+    if (isRestaged
+        && subject.isIn(State.RETURNED)
+        && subject.heardAt - changedAt > LASTING.toNanos()) {
+      rollout.failInconclusive(
+          subject.name
+              + " cannot be updated again after the comparison, because serf-handler has restarted there or is an earlier release");
+    } else if (!isRestaged && !isBack && now - changedAt > timeoutNanos) {
       rollout.failInconclusive(symptom);
     }
     return isRestaged && hasHelped && now - changedAt < onsetNanos

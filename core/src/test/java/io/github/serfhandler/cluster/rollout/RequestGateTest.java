@@ -274,6 +274,21 @@ class RequestGateTest {
   }
 
   @Test
+  void namesAControlThatCannotBeUpdatedAgain() throws Exception {
+    start(1, 30);
+    SimulatedNode node = cluster.nodes.get(0);
+    balancer.errors =
+        instance -> {
+          if (!cluster.tried.isEmpty() && !node.isTrying() && secondsUpdated(0) == 0) {
+            node.start();
+          }
+          return node.isTrying() ? 1 : 0;
+        };
+    assertThat(update().rollout().failure().orElseThrow())
+        .contains("inconclusive", "node0 cannot be updated again");
+  }
+
+  @Test
   void anOutageThatEndsByItselfDoesNotExcuseABadValue() throws Exception {
     start(3, 30);
     balancer.errors = instance -> cluster.tried.isEmpty() ? 1 : isUpdated(instance) ? 0.3 : 0;
