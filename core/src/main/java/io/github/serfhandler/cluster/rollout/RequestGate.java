@@ -89,6 +89,9 @@ final class RequestGate {
   /** Whether an outage from before the update continues, and would hide a fault. */
   boolean isBlind;
 
+  /** Whether any service has served more of its requests with the version than before. */
+  private boolean hasRepaired;
+
   RequestGate(LoadBalancers balancers, Options options) {
     this.balancers = balancers;
     this.options = options;
@@ -188,6 +191,7 @@ final class RequestGate {
       reports.forEach(
           (name, report) -> report.regressions().forEach(one -> judgeRegression(name, one)));
       sums.values().forEach(this::judgeSum);
+      regressions().filter(Regression::isOutage).forEach(this::judgeOutage);
       long soakedAt = batch.healthyAt + options.soak().toNanos();
       long extension = options.soak().toNanos() * rollout.planned() / CANARY_TIME_DIVISOR;
       if (batch.number == 1
@@ -253,6 +257,17 @@ final class RequestGate {
       }
     }
 
+    /** A fix may need all nodes, so an outage that hides every fault stops only the publication. */
+    private void judgeOutage(Regression one) {
+      if (!hasRepaired && rollout.isLastBatch()) {
+        String symptom = "requests to " + one.service() + " still fail, which would hide a fault";
+        waits.add(0, symptom);
+        if (age(one.service(), Effect.ERRORS) >= options.timeout().toNanos()) {
+          rollout.failInconclusive(symptom + AcceptedEffects.advice(one.service(), Effect.ERRORS));
+        }
+      }
+    }
+
     private boolean wasIdle(Regression one) {
       return !one.isServiceWide()
           && one.others().failed() == 0
@@ -310,6 +325,7 @@ final class RequestGate {
                           .anyMatch(it -> it.service().equals(service)))
               .map(Map.Entry::getKey)
               .toList();
+      hasRepaired |= sum.past().evidenceAbove(sum.warm()) >= Effect.CERTAIN;
       FailureRate all = sum.warm().plus(sum.others());
       if (all.isFarAbove(FailureRate.NONE)
           && all.failed() >= MIN_REQUESTS

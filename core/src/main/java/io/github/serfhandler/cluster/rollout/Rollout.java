@@ -577,6 +577,10 @@ public final class Rollout {
     return batch;
   }
 
+  boolean isLastBatch() {
+    return peers.choose().isEmpty();
+  }
+
   /** Returns when the current batch began. */
   long startedAt() {
     return startedAt;

@@ -35,8 +35,8 @@ import java.util.stream.IntStream;
  *   <li>For errors, also all requests of the service's clients, against their past alone.
  * </ul>
  *
- * <p>Nothing is reported while the updated instances serve more of their requests than the old
- * version does, or if that served next to none.
+ * <p>No regression is reported while the updated instances serve more of their requests than the
+ * old version does, or if that served next to none.
  *
  * <p>Windows from 3 s to 2 minutes are examined, so that a busy service is judged quickly and a
  * quiet one at all. A regression is certain if it is significant and shows in each third of a
@@ -263,7 +263,9 @@ final class BatchComparison {
   /** Returns the worst regression of each kind. */
   List<Regression> regressions() {
     if (isNoLoss()) {
-      return List.of();
+      FailureRate rate = clients.last(UNCOMPARED_SECONDS).forClients();
+      boolean isDown = rate.share() >= OUTAGE_SHARE && !accepted.contains(service, Effect.ERRORS);
+      return isDown && !updated.isEmpty() ? List.of(Regression.ofOutage(service, rate)) : List.of();
     }
     for (Effect effect : Effect.values()) {
       if (!accepted.contains(service, effect)) {

@@ -36,6 +36,15 @@ public record Regression(
 
   static final int FIELDS = 10;
 
+  /** Reports that an outage from before the update continues. Earlier releases see no evidence. */
+  static Regression ofOutage(String service, FailureRate rate) {
+    return new Regression(service, "", Effect.ERRORS, false, rate, rate, FailureRate.NONE, false);
+  }
+
+  public boolean isOutage() {
+    return own.equals(past);
+  }
+
   public boolean isServiceWide() {
     return node.isEmpty();
   }

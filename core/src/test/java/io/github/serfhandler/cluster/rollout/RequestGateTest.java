@@ -288,6 +288,27 @@ class RequestGateTest {
         .contains("inconclusive", "node0 cannot be updated again");
   }
 
+  @ParameterizedTest
+  @CsvSource({"220, 0, true", "220, 1, false", "9999, 0, false"})
+  void publishesDuringAnOutageOnlyOnceRequestsSucceed(int end, double errors, boolean isPublished)
+      throws Exception {
+    start(3, 30);
+    balancer.errors =
+        instance -> balancer.now < end * SECOND ? 1 : isUpdated(instance) ? errors : 0;
+    pass(Duration.ofMinutes(1));
+    assertThat(update().rollout().end())
+        .isEqualTo(isPublished ? Optional.empty() : Optional.of(Rollout.FailureKind.INCONCLUSIVE));
+    assertThat(cluster.now).isGreaterThan(220 * SECOND);
+  }
+
+  @Test
+  void publishesAFixThatWorksOnlyOnceAllNodesHaveIt() throws Exception {
+    start(3, 30);
+    balancer.errors = instance -> cluster.tried.size() < 3 ? 1 : 0;
+    pass(Duration.ofMinutes(1));
+    assertThat(update().rollout().failure()).isEmpty();
+  }
+
   @Test
   void anOutageThatEndsByItselfDoesNotExcuseABadValue() throws Exception {
     start(3, 30);
