@@ -122,13 +122,17 @@ final class Experiment {
   }
 
   /**
-   * Reacts to a lasting symptom that no comparison explains.
+   * Reacts to a lasting symptom that no comparison explains. The last instance in rotation is not
+   * restarted while others are down.
    *
    * @param node the updated node whose rollback is most likely to help
    */
   void investigate(Rollout rollout, String node, String found, long now) {
     if (subject == null) {
       Peer peer = Objects.requireNonNull(peers.get(node));
+      if (peers.planner().isLastInRotation(peer.nodePosition())) {
+        return;
+      }
       subject = peer;
       symptom = found;
       hasHelped = true;

@@ -81,6 +81,9 @@ final class RequestGate {
   /** The services that became worse. If the update succeeds, it was not the cause. */
   private final Set<String> outages = new TreeSet<>();
 
+  /** The clients' results for each service that was down when the update reached it. */
+  private final Map<String, FailureRate> down = new HashMap<>();
+
   /** What remained unverified in the last round of each batch. */
   private final Map<Integer, List<String>> gaps = new TreeMap<>();
 
@@ -259,6 +262,7 @@ final class RequestGate {
 
     /** A fix may need all nodes, so an outage that hides every fault stops only the publication. */
     private void judgeOutage(Regression one) {
+      down.putIfAbsent(one.service(), one.own());
       if (!hasRepaired && rollout.isLastBatch()) {
         String symptom = "requests to " + one.service() + " still fail, which would hide a fault";
         waits.add(0, symptom);
@@ -325,7 +329,8 @@ final class RequestGate {
                           .anyMatch(it -> it.service().equals(service)))
               .map(Map.Entry::getKey)
               .toList();
-      hasRepaired |= sum.past().evidenceAbove(sum.warm()) >= Effect.CERTAIN;
+      hasRepaired |=
+          down.getOrDefault(service, sum.past()).evidenceAbove(sum.warm()) >= Effect.CERTAIN;
       FailureRate all = sum.warm().plus(sum.others());
       if (all.isFarAbove(FailureRate.NONE)
           && all.failed() >= MIN_REQUESTS
@@ -365,6 +370,7 @@ final class RequestGate {
                       one ->
                           one.service().equals(service)
                               && one.effect() == Effect.ERRORS
+                              && !one.isServiceWide()
                               && (one.isCompared() || sum.others().isEmpty()));
       double evidence =
           isComplete && isRecent ? Effect.ERRORS.evidence(sum.warm(), past, sum.others()) : 0;
