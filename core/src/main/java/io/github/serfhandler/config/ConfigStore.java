@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link InterruptedException} if the thread is interrupted while it waits for the lock.
  * </ul>
  */
-public class ConfigStore {
+public final class ConfigStore {
   /** Default number of older versions that are kept for each key. */
   public static final int DEFAULT_HISTORY = 10;
 

@@ -129,7 +129,13 @@ final class ServingNode extends SimulatedNode {
                             .map(SimulatedProcess::definition)
                             .filter(LocalService::configured)
                             .toList())));
-    ConfigStore store = new CachingStore(folder, cluster.clock);
+    ConfigStore store =
+        new ConfigStore(
+            folder,
+            new FileStore(cluster.clock, notice -> {}),
+            cluster.clock,
+            ConfigStore.DEFAULT_HISTORY,
+            notice -> {});
     replica = new Replica(store, Trust.EVERYONE, update -> Optional.empty());
     replica.addListener(
         new Replica.Listener() {
