@@ -246,7 +246,7 @@ final class RequestGate {
     private void judgeRegression(String balancer, Regression one) {
       // The more load balancers there are, the more often one of them sees a rise by chance.
       double evidence = one.evidence() - Math.log(reports.size());
-      if (evidence < Effect.WEAK) {
+      if (evidence < Effect.WEAK && !one.isCertain()) {
         return;
       }
       boolean isLate = hasExpired(one.service(), one.effect(), options.timeout().toNanos());
