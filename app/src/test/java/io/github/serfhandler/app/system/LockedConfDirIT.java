@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import java.io.IOException;
@@ -47,6 +48,7 @@ class LockedConfDirIT {
             .members(FakeMember.named("node1").withTag("products", "p").withTag("svc", "p/web:80"));
     conf = new ConfDir(temp.resolve("conf"));
     daemon = start("agent").awaitErr("updated services.json");
+    Waiting.until("the status file", () -> assertThat(conf.status()).isNotEmpty());
   }
 
   @AfterEach
