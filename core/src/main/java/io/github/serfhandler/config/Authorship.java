@@ -1,6 +1,7 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
@@ -12,8 +13,11 @@ import java.util.List;
  *
  * @param by the user and node, such as {@code alice@web1}; empty if unknown
  * @param message a one-line description; may be empty
+ * @param sourceTime the time of the source's state that the version comes from, such as that of a
+ *     commit, in seconds since 1970; 0 if there is none. For a {@link PurgeMarker}, the time of the
+ *     purge
  */
-public record Authorship(String by, String message) {
+public record Authorship(String by, String message, long sourceTime) {
   /** The authorship of a version that came from a source, the API or an earlier release. */
   public static final Authorship UNKNOWN = new Authorship("", "");
 
@@ -26,11 +30,27 @@ public record Authorship(String by, String message) {
     message = SafeText.shorten(SafeText.replace(message, ' '), MAX_LENGTH);
   }
 
-  /** Reads the JSON fields that {@link #addTo} writes. Values that are not strings are ignored. */
+  /** Creates the authorship of a version without a source time. */
+  public Authorship(String by, String message) {
+    this(by, message, 0);
+  }
+
+  /** Returns a copy with a source time. */
+  public Authorship at(long time) {
+    return new Authorship(by, message, time);
+  }
+
+  /** Reads the JSON fields that {@link #addTo} writes. Invalid values are ignored. */
   public static Authorship of(JsonValue object) {
     String by = text("by", object);
     String message = text("why", object);
-    return by.isEmpty() && message.isEmpty() ? UNKNOWN : new Authorship(by, message);
+    long time =
+        object.member("at").orElse(null) instanceof JsonNumber number
+            ? Math.max(0, Version.parseNumber(number.text()))
+            : 0;
+    return by.isEmpty() && message.isEmpty() && time == 0
+        ? UNKNOWN
+        : new Authorship(by, message, time);
   }
 
   private static String text(String name, JsonValue object) {
@@ -42,6 +62,9 @@ public record Authorship(String by, String message) {
     if (!by.isEmpty()) {
       object.put("by", by);
     }
+    if (sourceTime > 0) {
+      object.put("at", sourceTime);
+    }
     return message.isEmpty() ? object : object.put("why", message);
   }
 
@@ -50,9 +73,9 @@ public record Authorship(String by, String message) {
    * space.
    */
   public List<Authorship> shorterForms() {
-    return by.isEmpty() && message.isEmpty()
+    return by.isEmpty() && message.isEmpty() && sourceTime == 0
         ? List.of(this)
-        : List.of(this, new Authorship(by, ""), UNKNOWN);
+        : List.of(this, new Authorship(by, "", sourceTime), UNKNOWN);
   }
 
   /** Returns the end of a sentence about a change, such as {@code " by alice@web1: new limits"}. */

@@ -555,6 +555,13 @@ public final class ConfigIndex implements AutoCloseable {
     return wanted;
   }
 
+  /** Returns whether a refresh has read a product. Waits for a refresh that is in progress. */
+  public boolean hasRead(String product) {
+    synchronized (data) {
+      return wants(product);
+    }
+  }
+
   /** Returns a live view of the keys of a product by name, as of the last refresh. */
   public SortedMap<String, KeyState> keys(String product) {
     Product known = data.products.get(product);

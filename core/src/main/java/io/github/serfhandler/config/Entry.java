@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param signature the signature of the {@link Update}; empty if it is not signed
  * @param size the length of the content in canonical form, in bytes; 0 for a deletion
  * @param order the order of the JSON fields; see {@link Update#order}
- * @param authorship who published the version, and why; only for display
+ * @param authorship who published the version, and why
  * @param earlier the signatures that this content had before
  */
 public record Entry(
@@ -61,6 +61,6 @@ public record Entry(
 
   /** Returns whether the version comes from a configuration source. */
   public boolean isFromStore() {
-    return origin.startsWith(STORE);
+    return origin.startsWith(STORE) || authorship.sourceTime() > 0;
   }
 }

@@ -65,6 +65,11 @@ public record PurgeMarker(Key key, long number) {
     }
   }
 
+  /** Returns the number up to which a key was purged; -1 if it never was. */
+  public static long last(ConfigStore store, Key key) {
+    return read(store.files(), keyFor(key)).map(PurgeMarker::number).orElse(-1L);
+  }
+
   /** Returns the marker that is stored under an internal key. */
   static Optional<PurgeMarker> read(ConfigFiles files, Key internal) {
     try {

@@ -475,6 +475,20 @@ public final class Replica {
     }
   }
 
+  /** Returns the highest number of a key that this node has seen but not stored; -1 for none. */
+  long missingNumber(Key key) {
+    long fetched =
+        fetches.stream()
+            .filter(one -> one.key().equals(key))
+            .mapToLong(one -> one.version().number())
+            .max()
+            .orElse(-1);
+    synchronized (rejected) {
+      Rejection rejection = rejected.get(key);
+      return rejection == null ? fetched : Math.max(fetched, rejection.number);
+    }
+  }
+
   private void remember(Key key, Rejection rejection) {
     synchronized (rejected) {
       Rejection before = rejected.remove(key);

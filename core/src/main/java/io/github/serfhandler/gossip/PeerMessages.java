@@ -80,6 +80,11 @@ public final class PeerMessages {
         .toList();
   }
 
+  /** Returns whether a member may understand these messages. */
+  public boolean isPeer(Node node) {
+    return isPeer.test(node);
+  }
+
   /**
    * Sets the receiver of a topic, which gets the sender's name and the body. It must not block, and
    * throws a {@link JsonException} for an invalid body.

@@ -294,7 +294,7 @@ public final class ChangeRecorder {
                   what
                       + restored
                       + entry.authorship().describe()
-                      + (entry.isFromStore()
+                      + (entry.origin().startsWith(Entry.STORE)
                           ? " in " + entry.origin().substring(Entry.STORE.length())
                           : ""));
     } catch (StoreException | RejectedException e) {

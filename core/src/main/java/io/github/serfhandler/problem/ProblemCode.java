@@ -160,7 +160,8 @@ public enum ProblemCode {
   EVENTS_HANDLED_TWICE(145, Kind.HANDLER),
   CONNECTIONS_UNMANAGED(146, Kind.MACHINE),
   PROTOCOL_MISMATCH(147, Kind.SERVICE),
-  ERROR_RATE_HIGH(148, Kind.SERVICE);
+  ERROR_RATE_HIGH(148, Kind.SERVICE),
+  CONFIG_NOT_COMPARED(149, Kind.CONFIG);
 
   private final int number;
   private final Kind kind;

@@ -13,13 +13,20 @@ import java.util.Optional;
  *     if the source has no revisions
  * @param value the stored bytes; empty if the key was deleted
  * @param format how to parse the value
+ * @param modified when the value last changed at the latest, in seconds since 1970; 0 if unknown
  */
-public record SourceEntry(Key key, long revision, Optional<Payload> value, ValueFormat format) {
+public record SourceEntry(
+    Key key, long revision, Optional<Payload> value, ValueFormat format, long modified) {
   /** Rejects a negative revision. */
   public SourceEntry {
     if (revision < 0) {
       throw new IllegalArgumentException("negative revision " + revision);
     }
+  }
+
+  /** Creates an entry whose time of change is unknown. */
+  public SourceEntry(Key key, long revision, Optional<Payload> value, ValueFormat format) {
+    this(key, revision, value, format, 0);
   }
 
   /**

@@ -90,6 +90,7 @@ final class ConfigModule implements AgentModule {
         context.state().budget(),
         peers,
         () -> !context.state().services().isIdle(),
+        () -> !context.state().cluster().known().nodes().isEmpty(),
         context.store(),
         context.confDir(),
         System::nanoTime,

@@ -201,6 +201,12 @@ public final class AgentClient {
     return ask(CommandRoutes.SUSPEND_TTL, check).isPresent();
   }
 
+  /** Waits briefly for the daemon to catch up with a product, and returns whether it has not. */
+  public boolean isCatchingUp(String product) {
+    JsonObject request = JsonObject.builder().put(CommandRoutes.NAME, product).build();
+    return ask(CommandRoutes.CATCH_UP, request).filter(done -> !done.asBoolean()).isPresent();
+  }
+
   /** Returns whether the daemon runs with a settings file as it is now. */
   public boolean hasLoaded(Path settingsFile) {
     return isRunning()

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.control;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.definition.RegistrationBody;
@@ -15,7 +16,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +33,7 @@ public final class CommandRoutes {
   /** The route that returns the current content of a status file. */
   public static final String STATUS = "/command/status";
 
-  /** The JSON field of a status request that names the file. */
+  /** The JSON field that names the subject of a request. */
   public static final String NAME = "name";
 
   /** The route that executes a {@link DrainRequest}. */
@@ -40,6 +43,12 @@ public final class CommandRoutes {
    * The route that sets the {@code Status} of the TTL check {@code CheckID}, and suspends its TTL.
    */
   static final String SUSPEND_TTL = "/command/suspend-ttl";
+
+  /** The route that tells whether the node has caught up with the product {@link #NAME}. */
+  static final String CATCH_UP = "/command/catch-up";
+
+  /** Shorter than the timeout of a command's request. */
+  private static final long CATCH_UP_SECONDS = 4;
 
   /** The JSON field of every request that names the command's configuration directory. */
   public static final String CONF_DIR = "confDir";
@@ -58,7 +67,10 @@ public final class CommandRoutes {
    * @param statuses returns the content of a status file by name; empty if there is none
    */
   public static void add(
-      HttpServer server, LocalServices services, UnaryOperator<String> statuses) {
+      HttpServer server,
+      LocalServices services,
+      UnaryOperator<String> statuses,
+      Supplier<@Nullable LocalPublisher> publisher) {
     server.route(
         "PUT",
         STATUS,
@@ -68,6 +80,17 @@ public final class CommandRoutes {
                 CompletableFuture.completedFuture(statuses.apply(json.required(NAME).asText()))));
     server.route("PUT", DRAIN, answer(services, json -> drain(json, services)));
     server.route("PUT", SUSPEND_TTL, answer(services, json -> suspendTtl(json, services)));
+    server.route("PUT", CATCH_UP, answer(services, json -> catchUp(json, publisher.get())));
+  }
+
+  private static CompletableFuture<String> catchUp(
+      JsonValue json, @Nullable LocalPublisher publisher) {
+    return publisher == null
+        ? CompletableFuture.completedFuture("")
+        : publisher
+            .caughtUp(json.required(NAME).asText()::equals)
+            .completeOnTimeout(false, CATCH_UP_SECONDS, TimeUnit.SECONDS)
+            .thenApply(String::valueOf);
   }
 
   private static CompletableFuture<String> suspendTtl(JsonValue json, LocalServices services) {

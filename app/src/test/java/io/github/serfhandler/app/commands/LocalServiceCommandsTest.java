@@ -221,7 +221,8 @@ class LocalServiceCommandsTest {
     CommandRoutes.add(
         server.socket(conf.resolve("api.sock"), List.of()),
         services,
-        name -> name.equals("checks.json") ? services.status(/* hasValues= */ true) : "");
+        name -> name.equals("checks.json") ? services.status(/* hasValues= */ true) : "",
+        () -> null);
     server.openSocket();
     Files.writeString(conf.resolve("socket.yml"), "api.socket: " + conf.resolve("api.sock"));
     return server;

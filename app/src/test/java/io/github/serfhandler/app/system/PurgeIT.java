@@ -13,6 +13,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
@@ -97,6 +98,26 @@ class PurgeIT {
     Map<String, String> before = cluster.files(a);
     cluster.config(a, "delete p db --purge --version=2 --wait", signed).assertDone();
     assertThat(cluster.files(a)).isEqualTo(before);
+  }
+
+  @Test
+  void leavesNeitherALaterCopyNorAHash() {
+    ConfigCluster cluster = cluster();
+    SerfNode a = cluster.start("a").get(0);
+    for (String password : List.of(SECRET, "other", SECRET, "last")) {
+      cluster.config(a, "set p db --wait password=" + password).assertDone();
+    }
+
+    Run partial = cluster.config(a, "delete p db --purge --version=1");
+    assertThat(partial.status()).isEqualTo(1);
+    assertThat(partial.err()).contains("version 3 has the same value");
+
+    cluster.config(a, "delete p db --purge --version=3").assertDone();
+    assertThat(copies()).isEmpty();
+    String hash = JsonObject.builder().put("password", SECRET).build().sha256().substring(0, 12);
+    PackagedProgram grep = programs.shell(temp, "grep -rlasF -D skip " + hash + " .");
+    assertThat(grep.status()).isBetween(1, 2);
+    assertThat(grep.out()).isEmpty();
   }
 
   @Test

@@ -148,11 +148,11 @@ public record BatchQuery(
 
   /** Returns the payload of the query. */
   public byte[] payload(Optional<String> signature) {
-    return payload(signature, Authorship.UNKNOWN);
+    return payload(signature, Authorship.UNKNOWN, Long.MAX_VALUE);
   }
 
-  /** Returns the message with a note for the history of each node, which is not signed. */
-  byte[] payload(Optional<String> signature, Authorship note) {
+  /** Returns the message with the unsigned fields of {@link Signed}. */
+  byte[] payload(Optional<String> signature, Authorship note, long base) {
     JsonObject.Builder message =
         JsonObject.builder()
             .put("p", key.product())
@@ -177,6 +177,10 @@ public record BatchQuery(
     if (isCauseUnclear) {
       message.put("u", true);
     }
+    // Nodes notice by themselves when the number of the update is published.
+    if (base < version.number() - 1 || (base < Long.MAX_VALUE && ChangeSet.isMultiKey(key))) {
+      message.put("b", base);
+    }
     signature.ifPresent(text -> message.put("s", text));
     return note.addTo(message).build().compact().getBytes(StandardCharsets.UTF_8);
   }
@@ -185,8 +189,10 @@ public record BatchQuery(
    * A query as it was received, with its signature. Immutable.
    *
    * @param signature the signature over the version and {@link #signedText}
+   * @param note a note for the history of each node
+   * @param base see {@link RolloutCoordinator#follow}; the field {@code b}
    */
-  record Signed(BatchQuery query, Optional<String> signature, Authorship note) {}
+  record Signed(BatchQuery query, Optional<String> signature, Authorship note, long base) {}
 
   private static Version version(long number, String hash) {
     return hash.isEmpty() ? Version.ofDeletion(number) : new Version(number, false, hash);
@@ -227,7 +233,11 @@ public record BatchQuery(
       if (version.deleted() && query.window().stages()) {
         throw new RejectedException("invalid rolling update message: field c is missing");
       }
-      return new Signed(query, message.member("s").map(JsonValue::asText), Authorship.of(message));
+      return new Signed(
+          query,
+          message.member("s").map(JsonValue::asText),
+          Authorship.of(message),
+          message.member("b").map(JsonValue::asLong).orElse(Long.MAX_VALUE));
     } catch (JsonException | ArithmeticException e) {
       throw new RejectedException("invalid rolling update message: " + e.getMessage());
     }

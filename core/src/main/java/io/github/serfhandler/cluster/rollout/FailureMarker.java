@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.NodeMetadata;
@@ -50,10 +52,10 @@ record FailureMarker(long number, String reason) {
 
   /** Returns the update that replaces the previous verdict on these keys. */
   Update asUpdate(Replica replica, ChangeSet set) throws InterruptedException {
-    long last = replica.store().newest(key(set)).map(Version::number).orElse(0L);
+
     return Update.of(
         key(set),
-        last + 1,
+        NextVersion.of(replica.store(), key(set)).number(),
         JsonObject.builder()
             .put("failed", subject(replica, set))
             .put("v", number)

@@ -10,6 +10,7 @@ import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
@@ -339,7 +340,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       BatchQuery complete = withKeptContent(query);
       complete.parts().forEach(part -> recordPhase(part, message.note()));
       try {
-        answer = answer(complete, self);
+        answer = answer(complete, message.base(), self);
       } finally {
         resume();
       }
@@ -404,7 +405,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
    * if no response is needed.
    */
   @GuardedBy("this")
-  private @Nullable BatchResponse answer(BatchQuery query, String self)
+  private @Nullable BatchResponse answer(BatchQuery query, long base, String self)
       throws InterruptedException {
     List<BatchQuery> parts = query.parts();
     Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
@@ -415,6 +416,10 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       return query.mustFetchContent()
           ? fetch(rollout(query.key()), query, position)
           : unstaged(State.READY, position, "");
+    }
+    if (base < Long.MAX_VALUE && !query.window().isRollback() && publishedSum(together) > base) {
+      return unstaged(
+          State.OTHER, position, "another publisher has published a version in the meantime");
     }
     long ended = RollbackMarker.last(replica.store(), query.key(), query.version());
     Map<String, BatchResponse> answers = new TreeMap<>();
@@ -600,8 +605,22 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     return new BatchResponse(state, position.startsWith(Window.FIRST), 0, -1, reason);
   }
 
+  /** Returns the published version, and forgets a staged one that its publication has removed. */
+  @GuardedBy("this")
   private @Nullable Version published(Key key) throws InterruptedException {
+    RolloutParticipant participant = rollout(key).participant;
+    if (participant.isStaged() && replica.store().staged(key).isEmpty()) {
+      participant.onReplaced();
+    }
     return replica.store().newest(key).orElse(null);
+  }
+
+  private long publishedSum(Set<Key> together) throws InterruptedException {
+    long sum = 0;
+    for (Key key : together) {
+      sum += replica.store().newest(key).map(Version::number).orElse(-1L);
+    }
+    return sum;
   }
 
   /**

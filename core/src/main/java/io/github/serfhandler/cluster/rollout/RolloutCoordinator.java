@@ -19,7 +19,9 @@ import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.cluster.rollout.Rollout.Step;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
@@ -263,6 +265,7 @@ public final class RolloutCoordinator {
   private Update update;
   private Rollout rollout;
   private int attempts = 1;
+  private long base = Long.MAX_VALUE;
 
   /** Whether an outage has ended an earlier attempt, and must not let this one pass unverified. */
   boolean needsRecovery;
@@ -345,6 +348,15 @@ public final class RolloutCoordinator {
    */
   public Update update() {
     return update;
+  }
+
+  /**
+   * Makes every later publication end this update, even one with a lower number.
+   *
+   * @param published the sum of the published version numbers of its keys, with -1 for a new key
+   */
+  public void follow(long published) {
+    base = published;
   }
 
   /** Returns the state of the rolling update. */
@@ -442,7 +454,8 @@ public final class RolloutCoordinator {
     }
     if (rollout.isNumberUsed() && attempts < MAX_ATTEMPTS) {
       attempts++;
-      update = update.withNumber(update.version().number() + 1);
+      update =
+          update.withNumber(NextVersion.FIRST.above(update.version().number()).rollingNumber());
       rollout = next.get();
       return Optional.of(Duration.ZERO);
     }
@@ -573,10 +586,10 @@ public final class RolloutCoordinator {
     Authorship note = step.window().isRollback() ? new Authorship("", cause) : update.authorship();
     return Payload.of(
         note.shorterForms().stream()
-            .map(form -> query.payload(signature, form))
+            .map(form -> query.payload(signature, form, base))
             .filter(bytes -> bytes.length <= room)
             .findFirst()
-            .orElseGet(() -> query.payload(signature)));
+            .orElseGet(() -> query.payload(signature, Authorship.UNKNOWN, base)));
   }
 
   private void ask(Step step) throws InterruptedException {

@@ -1,6 +1,7 @@
 package io.github.serfhandler.cluster.rollout;
 
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The node never stages a version number that it has rolled back, so old messages have no
  * effect. Only the publisher that requested the rollback can undo it, in a later batch; see {@link
- * Experiment}. The publication of a newer version ends the rolling update.
+ * Experiment}. Any publication of the key ends the rolling update.
  */
 public final class RolloutParticipant {
   /** How long a publisher may be silent before nodes start to roll back. */
@@ -301,6 +302,11 @@ public final class RolloutParticipant {
         && published.number() >= stagedVersion.version().number()) {
       stagedVersion = null;
     }
+  }
+
+  /** Records that a publication, which may have a lower number, has replaced the staged version. */
+  void onReplaced() {
+    stagedVersion = null;
   }
 
   /**

@@ -6,8 +6,10 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.rollout.Rollout.FailureKind;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -333,15 +335,19 @@ public final class RolloutQueue implements AutoCloseable {
             .map(RolloutProgress::key)
             .collect(Collectors.toSet());
     List<QueuedUpdate> free = new ArrayList<>();
-    long number = 0;
+    NextVersion version = NextVersion.FIRST;
+    long base = 0;
     for (QueuedUpdate one : next) {
       Key key = one.update.key();
       Optional<Entry> newest = replica.store().entry(key);
       boolean isPublished = newest.filter(entry -> entry.hasContentOf(one.update)).isPresent();
       if (!isPublished && !elsewhere.contains(key)) {
         free.add(one);
-        long least = newest.map(entry -> entry.version().number() + 1).orElse(0L);
-        number = Math.max(number, Math.max(least, one.update.version().number()));
+        base += newest.map(entry -> entry.version().number()).orElse(-1L);
+        version =
+            version
+                .atLeast(NextVersion.of(replica, key).rollingNumber())
+                .atLeast(one.update.version().number());
       } else if (remove(one)) {
         one.owner.ended(one.update, FailureKind.BUSY, "");
       }
@@ -351,12 +357,13 @@ public final class RolloutQueue implements AutoCloseable {
     }
     Optional<FailureMarker> verdict = FailureMarker.find(replica, changeSet(free));
     isMarked = verdict.isPresent();
+    Update set = changeSet(free).asUpdate(0);
+    version = version.above(RollbackMarker.last(replica.store(), set.key(), set.version()));
     Update update =
-        verdict.isPresent()
-            ? changeSet(free).asUpdate(verdict.get().number())
-            : RollbackMarker.above(replica.store(), changeSet(free).asUpdate(number));
+        set.withNumber(verdict.map(FailureMarker::number).orElse(version.rollingNumber()));
     RolloutCoordinator coordinator =
         RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst);
+    coordinator.follow(base);
     coordinator.needsRecovery = wasInconclusive(free);
     // The previous coordinator may have stopped during the rollback.
     verdict.ifPresent(known -> coordinator.rollout().failAgain(known.reason()));

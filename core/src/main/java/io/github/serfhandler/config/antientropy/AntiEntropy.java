@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /**
@@ -158,12 +159,22 @@ public final class AntiEntropy {
     }
   }
 
-  /** Handles a response to {@link GossipNetwork#requestDigests}; ignores it if it is invalid. */
-  public void directDigestReceived(byte[] payload, long now) {
+  /** Returns the payload with which to request another node's digest of a product. */
+  public Optional<byte[]> digestRequest(String product) {
+    return Optional.ofNullable(products.get(product)).map(one -> one.directDigest().payload());
+  }
+
+  /**
+   * Handles a response to {@link GossipNetwork#requestDigests}; ignores it if it is invalid.
+   *
+   * @param result receives the product, and whether this node has all of the sender's versions
+   */
+  public void directDigestReceived(byte[] payload, long now, BiConsumer<String, Boolean> result) {
     try {
       Digest digest = Digest.parse(payload);
       ProductSync productSync = products.get(digest.product());
       if (productSync != null) {
+        result.accept(digest.product(), productSync.hasAllOf(digest));
         productSync.receivedDirectDigest(digest, now);
       }
     } catch (RejectedException e) {

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * instead of broadcasting its own. If one of them may be ahead, it pulls from that node and asks
  * again, so that only a remaining difference is broadcast.
  *
+ * <p>A node that has more local changes than gossip can deliver promptly sends a digest without
+ * items, which asks the others to pull from it. They would otherwise reuse its version numbers.
+ *
  * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives
  * it too instead of sending it, so that all nodes agree again.
  *
@@ -69,6 +72,9 @@ final class ProductSync {
 
   /** The number of periodic digests that direct requests replace if nobody responds. */
   private static final int DIRECT_ATTEMPTS = 4;
+
+  /** The number of pulls by other nodes that one delayed key justifies. */
+  private static final int PULLS_PER_KEY = 8;
 
   /** The pause between repairs of a key doubles this often at most. */
   private static final int MAX_DOUBLINGS = 16;
@@ -117,6 +123,9 @@ final class ProductSync {
   private long answersAt = NEVER;
   private long repairsAt = NEVER;
   private long exchangeUntil = Long.MIN_VALUE;
+
+  /** When to ask the other nodes to pull the local changes that are still queued. */
+  private long backlogAt = NEVER;
 
   /** Whether the periodic digest must be sent. */
   private boolean digestDue;
@@ -221,6 +230,9 @@ final class ProductSync {
 
   /** Broadcasts a key soon, unless another node does so first. */
   void broadcast(String name, long now) {
+    if (!name.startsWith(SharedMetadata.KEY_PREFIX) && !sender.network.self().isEmpty()) {
+      backlogAt = Math.min(backlogAt, now + sender.delays().imin());
+    }
     LocalKey key = keys.find(KeyDigest.keyHash(name));
     if (key == null || !key.name.equals(name) || key.repairPending) {
       return;
@@ -268,7 +280,7 @@ final class ProductSync {
     return direct.items().equals(own.items()) && direct.orders().equals(own.orders());
   }
 
-  private Digest directDigest() {
+  Digest directDigest() {
     GossipNetwork network = sender.network;
     Optional<KeySum> ordersSum = Optional.of(Objects.requireNonNull(orders).keys.sum());
     return new Digest(
@@ -305,6 +317,16 @@ final class ProductSync {
       receivedDigest(digest, now);
     }
     directAttempts = -1;
+  }
+
+  /** Returns whether a requested digest proves that its sender has no newer version. */
+  boolean hasAllOf(Digest direct) {
+    return direct.items().stream()
+        .allMatch(
+            item ->
+                item.lines().isPresent()
+                    ? !mayBeAhead(item)
+                    : item.sum().equals(keys.sum(item.prefix())));
   }
 
   /** Returns whether another node's keys suggest that it has a version which this node lacks. */
@@ -369,7 +391,9 @@ final class ProductSync {
   /** Handles a digest of another node. */
   void receivedDigest(Digest digest, long now) {
     ProductSync table = Objects.requireNonNull(orders);
-    if (digest.ofOrders()) {
+    if (digest.items().isEmpty() && sender.network.canPull(digest.node())) {
+      sender.network.pull(product, digest.node());
+    } else if (digest.ofOrders()) {
       table.received(digest, now);
     } else if (received(digest, now) && digest.orders().isPresent()) {
       Item item = Item.ofSum(HashPrefix.ALL, digest.orders().get());
@@ -550,6 +574,7 @@ final class ProductSync {
   /** Returns the time of the next {@link #run}. */
   long next() {
     long next = Math.min(Math.min(pulls.next(), digestAt), Math.min(answersAt, repairsAt));
+    next = Math.min(next, backlogAt);
     next = localChanges.isEmpty() ? next : Math.min(next, sender.budget.nextChangeAt());
     return orders == null ? next : Math.min(next, Math.min(trickle.next(), orders.next()));
   }
@@ -565,6 +590,15 @@ final class ProductSync {
         directPull = directPull == DirectPull.STARTED ? DirectPull.USED : directPull;
       } else {
         digestAt = now;
+      }
+    }
+    if (backlogAt <= now) {
+      backlogAt = NEVER;
+      if ((localChanges.size() + repairs.size()) * PULLS_PER_KEY >= sender.delays().nodes()) {
+        sender.sendDigest(
+            new Digest(product, sender.network.self(), /* archives= */ false, List.of()).payload(),
+            now);
+        return;
       }
     }
     if (digestAt <= now) {

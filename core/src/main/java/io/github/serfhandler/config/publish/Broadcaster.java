@@ -2,6 +2,8 @@ package io.github.serfhandler.config.publish;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Sends versions of this node's copy of the configuration to the other nodes. Thread-safe. */
 public interface Broadcaster {
@@ -14,4 +16,12 @@ public interface Broadcaster {
 
   /** Sends the newest version of a key soon, unless another node does so first. */
   void send(Key key);
+
+  /**
+   * Returns a new future that completes when this node may write the selected products: it has
+   * caught up with other nodes, or cannot reach any. The result is false if the node stops first.
+   */
+  default CompletableFuture<Boolean> caughtUp(Predicate<String> products) {
+    return CompletableFuture.completedFuture(true);
+  }
 }

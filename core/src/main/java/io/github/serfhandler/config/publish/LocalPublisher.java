@@ -3,6 +3,7 @@ package io.github.serfhandler.config.publish;
 import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -20,9 +22,8 @@ import java.util.function.UnaryOperator;
  * Publishes new versions of keys from this node: validates and stores a version locally, and then
  * sends it to the other nodes. Thread-safe.
  *
- * <p>It does not query other nodes, so the new version number follows the newest one that this node
- * knows. If another node changes the key concurrently, all nodes choose the same winner; see {@link
- * Version}.
+ * <p>It does not query other nodes, so callers first wait for {@link #caughtUp}. If another node
+ * changes the key concurrently, all nodes choose the same winner; see {@link Version}.
  */
 public final class LocalPublisher {
   /** How long to wait for a command that publishes the same key. All other writes wait too. */
@@ -68,24 +69,22 @@ public final class LocalPublisher {
     if (!condition.test(newest)) {
       return false;
     }
-    boolean isDurable = !uncertain.contains(key);
-    if (isDurable && content.isEmpty() && newest.map(Version::deleted).orElse(true)) {
-      return true; // There is nothing to delete.
-    }
-    long next = newest.map(version -> version.number() + 1).orElse(1L);
-    Update update = Update.of(key, next, content);
+    NextVersion next = NextVersion.of(replica, key);
+    Update update = Update.of(key, next.number(), content);
     boolean isSame =
-        isDurable
-            && known.isPresent()
-            && known.get().hasContentOf(update)
-            && replica.isAccepted(key);
-    // A new version would supersede a staged one, which a new signature does not justify.
+        content.isEmpty()
+            ? newest.map(Version::deleted).orElse(true)
+            : known.isPresent() && known.get().hasContentOf(update) && replica.isAccepted(key);
+    // Writing the current value again is how a client undoes a staged one.
+    boolean isLasting = !uncertain.contains(key) && !next.isBeyond(newest);
     if (isSame
-        && (!EarlierSignatures.isNewSigner(known.orElseThrow(), update, signer)
-            || replica.store().staged(key).isPresent())) {
+        && isLasting
+        && (content.isEmpty()
+            || !EarlierSignatures.isNewSigner(known.orElseThrow(), update, signer))) {
       return true; // Nothing to change.
     }
-    if (!isSame && replica.requiresRollout(key)) {
+    boolean isRolling = replica.progress().stream().anyMatch(one -> one.key().equals(key));
+    if ((!isSame || isRolling) && replica.requiresRollout(key)) {
       throw new RejectedException(
           "changes to %s require a rolling update (config.rolling); run: serf-handler config %s"
               .formatted(
@@ -122,6 +121,11 @@ public final class LocalPublisher {
           "this node does not store the configuration of %s, so it does not know the newest version; send the request to a node of %1$s, or run: serf-handler config publish"
               .formatted(product));
     }
+  }
+
+  /** See {@link Broadcaster#caughtUp}. */
+  public CompletableFuture<Boolean> caughtUp(Predicate<String> products) {
+    return broadcaster.caughtUp(products);
   }
 
   /** Returns whether this node has yet to learn if it stores a product. */

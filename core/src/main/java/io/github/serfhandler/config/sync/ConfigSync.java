@@ -57,12 +57,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,9 +90,6 @@ public final class ConfigSync
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_LOGGED_ONCE = 1000;
 
-  /** The number of nodes that are asked directly for a digest. */
-  private static final int COMPARED_NODES = 3;
-
   private static final String DIGEST_REQUEST = "digest_request";
   private static final String DIGEST = "digest";
 
@@ -106,6 +105,7 @@ public final class ConfigSync
   private final ConfigIndex index;
   private final AntiEntropy antiEntropy;
   private final Network network;
+  private final CatchUp catchUp;
   private final @Nullable PeerFetcher fetcher;
   private final @Nullable PeerServer server;
   private final PeerPortTag tag;
@@ -119,6 +119,9 @@ public final class ConfigSync
   private final AtomicInteger digestBytes = new AtomicInteger();
 
   private final CountDownLatch ended = new CountDownLatch(1);
+
+  /** Completes when the products are known, or the Serf agent has proved to be unavailable. */
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
 
   private volatile boolean closing;
   private volatile boolean refreshNow = true;
@@ -149,6 +152,7 @@ public final class ConfigSync
    * @param index the index of its keys; closed with this object
    * @param client the Serf client; must be closed after this object
    * @param isTagSetWithServices returns whether {@link #tags} are set along with those of services
+   * @param remembersOthers returns whether this node has had other members
    * @param confDir the configuration directory
    * @param nanoTime a time source like {@link System#nanoTime}
    * @throws PeerException if the peer port cannot be opened
@@ -161,6 +165,7 @@ public final class ConfigSync
       GossipBudget budget,
       PeerMessages peers,
       BooleanSupplier isTagSetWithServices,
+      BooleanSupplier remembersOthers,
       FileStore files,
       Path confDir,
       LongSupplier nanoTime,
@@ -192,6 +197,7 @@ public final class ConfigSync
                 Math.max(256, Math.min(payload, AntiEntropySettings.MAX_PAYLOAD))),
             network,
             new Random());
+    this.catchUp = new CatchUp(new Comparisons(remembersOthers), nanoTime, log);
     this.leftProducts = new UnsubscribedProducts(replica.store(), files, confDir, log);
     this.maintainedAt = nanoTime.getAsLong();
     this.nextCount = maintainedAt;
@@ -209,7 +215,12 @@ public final class ConfigSync
         (node, digest) -> {
           byte[] bytes = digest.asText().getBytes(UTF_8);
           enqueue(
-              bytes.length, () -> antiEntropy.directDigestReceived(bytes, nanoTime.getAsLong()));
+              bytes.length,
+              () ->
+                  antiEntropy.directDigestReceived(
+                      bytes,
+                      nanoTime.getAsLong(),
+                      (product, hasAll) -> catchUp.compared(product, node, hasAll)));
         });
   }
 
@@ -238,6 +249,13 @@ public final class ConfigSync
   public void lost(SerfException reason, boolean wasReachable) {
     isSerfAvailable = false;
     healing.lost();
+    catchUp.lost();
+    started.complete(null);
+  }
+
+  @Override
+  public void read(Snapshot current) {
+    catchUp.members(current); // Clients must not see the new members first.
   }
 
   @Override
@@ -312,11 +330,15 @@ public final class ConfigSync
   private void sendDigest(String node, byte[] request) {
     enqueue(
         request.length,
-        () ->
-            antiEntropy
-                .digestRequested(request)
-                .ifPresent(
-                    digest -> peers.send(node, DIGEST, JsonValue.of(new String(digest, UTF_8)))));
+        () -> {
+          if (refreshNow) { // Otherwise the digest would report an empty directory.
+            refreshAll(nanoTime.getAsLong());
+          }
+          antiEntropy
+              .digestRequested(request)
+              .ifPresent(
+                  digest -> peers.send(node, DIGEST, JsonValue.of(new String(digest, UTF_8))));
+        });
   }
 
   @Override
@@ -334,6 +356,23 @@ public final class ConfigSync
           }
           refresh(key);
           antiEntropy.broadcast(key.product(), key.name(), nanoTime.getAsLong());
+        });
+  }
+
+  @Override
+  public CompletableFuture<Boolean> caughtUp(Predicate<String> products) {
+    return started.thenCompose(
+        unused -> {
+          CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+          for (String product : replica.withKept(replica.shared())) {
+            if (products.test(product)) {
+              all = all.thenCombine(catchUp.await(product), Boolean::logicalAnd);
+            }
+          }
+          if (!all.isDone()) {
+            worker.signal();
+          }
+          return all;
         });
   }
 
@@ -388,10 +427,10 @@ public final class ConfigSync
         || !outOfSync.equals(antiEntropy.outOfSync())) {
       maintain(now);
     }
-    long wait = WorkerThread.NEVER;
+    long wait = catchUp.step();
     if (server != null && localMember != null && isSerfAvailable) {
       tag.announce(server.address(), localMember, now);
-      wait = tag.remaining(now);
+      wait = Math.min(wait, tag.remaining(now));
     }
     now = nanoTime.getAsLong();
     wait = Math.min(wait, Math.min(untilMaintenance(now), antiEntropy.nextDeadline() - now));
@@ -429,7 +468,7 @@ public final class ConfigSync
     snapshot = current;
     localMember = self;
     subscribe(now);
-
+    started.complete(null);
     if (healed) {
       if (refreshNow) { // Otherwise the first digest would report an empty directory.
         refreshAll(now);
@@ -450,6 +489,7 @@ public final class ConfigSync
     if (!all.equals(before) || !replica.knowsProducts()) {
       before.stream().filter(product -> !all.contains(product)).forEach(faults::forget);
       replica.share(all);
+      catchUp.subscribe(all);
       antiEntropy.subscribe(all, now);
       refreshNow = true;
     }
@@ -574,6 +614,7 @@ public final class ConfigSync
     String key = change.key().name();
     Optional<Version> revision = change.now().flatMap(KeyState::version);
     if (revision.isPresent()) {
+      catchUp.advanced(product);
       antiEntropy.stored(product, key, revision.get(), now);
       antiEntropy.storedOrder(product, key, revision.get(), order(change.now()), now);
     } else {
@@ -655,6 +696,44 @@ public final class ConfigSync
     }
   }
 
+  /** Compares by digest where possible, because that is much cheaper than a pull. */
+  private final class Comparisons implements CatchUp.Cluster {
+    private final BooleanSupplier remembersOthers;
+
+    Comparisons(BooleanSupplier remembersOthers) {
+      this.remembersOthers = remembersOthers;
+    }
+
+    @Override
+    public boolean canAsk(Node node) {
+      return peers.isPeer(node) || (fetcher != null && PeerFetcher.address(node.member()) != null);
+    }
+
+    @Override
+    public void ask(String product, Node node, boolean isRepeated) {
+      if (peers.isPeer(node)) {
+        antiEntropy
+            .digestRequest(product)
+            .map(digest -> JsonValue.of(new String(digest, UTF_8)))
+            .ifPresent(request -> peers.send(node.name(), DIGEST_REQUEST, request));
+      }
+      if (fetcher != null && (isRepeated || !peers.isPeer(node))) {
+        fetcher.compare(
+            product, node.name(), hasAll -> catchUp.compared(product, node.name(), hasAll));
+      }
+    }
+
+    @Override
+    public boolean remembersOthers() {
+      return remembersOthers.getAsBoolean();
+    }
+
+    @Override
+    public boolean hasKeys(String product) {
+      return !index.keys(product).isEmpty();
+    }
+  }
+
   /** Sends the anti-entropy messages. A failure is treated like a message lost in gossip. */
   private final class Network implements GossipNetwork {
     private final Publisher publisher;
@@ -691,8 +770,10 @@ public final class ConfigSync
       // Ephemeral nodes may all be new, and no tag shows which permanent node keeps a copy.
       boolean mayAllBeNew = !nodes.isEmpty() && nodes.stream().allMatch(Node::isEphemeral);
       Stream.concat(
-              nodes.stream().limit(COMPARED_NODES),
-              all.stream().filter(node -> mayAllBeNew && !node.isEphemeral()).limit(COMPARED_NODES))
+              nodes.stream().limit(CatchUp.COMPARED_NODES),
+              all.stream()
+                  .filter(node -> mayAllBeNew && !node.isEphemeral())
+                  .limit(CatchUp.COMPARED_NODES))
           .forEach(node -> peers.send(node.name(), DIGEST_REQUEST, request));
       return !nodes.isEmpty();
     }
@@ -773,6 +854,7 @@ public final class ConfigSync
   @Override
   public void close() {
     closing = true;
+    catchUp.subscribe(Set.of());
     if (server != null) {
       server.close();
     }

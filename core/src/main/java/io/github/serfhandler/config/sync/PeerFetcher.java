@@ -66,6 +66,8 @@ public final class PeerFetcher implements AutoCloseable {
   /** Maximum number of pending tasks. */
   private static final int MAX_PENDING = 256;
 
+  private static final int MAX_COMPARISONS = 16;
+
   /**
    * The jitter per cluster member before a fetch, since all nodes receive an announcement at once.
    */
@@ -99,6 +101,9 @@ public final class PeerFetcher implements AutoCloseable {
    * The names of the pending tasks, such as {@code shop from node1} or {@code shop/db version 12}.
    */
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
+
+  /** The names of the tasks of {@link #compare} that are pending or running. */
+  private final Set<String> comparisons = ConcurrentHashMap.newKeySet();
 
   /** The announced versions whose fetch is scheduled or running, by task name. */
   private final Map<String, Announcement> fetches = new ConcurrentHashMap<>();
@@ -183,7 +188,41 @@ public final class PeerFetcher implements AutoCloseable {
 
   /** Schedules a fetch of all keys of a product for which a node has a newer version. */
   void pull(String product, String node) {
-    schedule(product + " from " + node, 0, () -> pullNow(product, node));
+    schedule(
+        product + " from " + node,
+        delayMillis(),
+        () -> {
+          try {
+            pullNow(product, node, hasAll -> {});
+          } catch (PeerException | StoreException | RejectedException e) {
+            report.accept(product, String.valueOf(e.getMessage()));
+            log.log(Level.WARNING, String.valueOf(e.getMessage()));
+          }
+        });
+  }
+
+  /**
+   * Pulls from a node that may be down or lack the product, unless enough such pulls are under way.
+   *
+   * @param hasAll receives false when the node responds, and true when all its versions are here
+   */
+  void compare(String product, String node, Consumer<Boolean> hasAll) {
+    String name = product + " compared with " + node;
+    Task task =
+        () -> {
+          try {
+            pullNow(product, node, hasAll);
+          } catch (PeerException | StoreException | RejectedException e) {
+            log.log(
+                Level.DEBUG,
+                String.valueOf(e.getMessage())); // The caller reports a lasting failure.
+          } finally {
+            comparisons.remove(name);
+          }
+        };
+    if (comparisons.size() < MAX_COMPARISONS && comparisons.add(name) && !schedule(name, 0, task)) {
+      comparisons.remove(name);
+    }
   }
 
   /** Fetches an announced version after a random delay. */
@@ -337,7 +376,8 @@ public final class PeerFetcher implements AutoCloseable {
     return holder;
   }
 
-  private void pullNow(String product, String node) throws InterruptedException {
+  private void pullNow(String product, String node, Consumer<Boolean> hasAll)
+      throws InterruptedException {
     Member peer = member(node);
     InetSocketAddress address = peer == null ? null : address(peer);
     if (peer == null || address == null) {
@@ -346,18 +386,15 @@ public final class PeerFetcher implements AutoCloseable {
     long start = System.nanoTime();
     int fetched = 0;
     int compared = 0;
-    try {
-      List<RemoteKey> page = client.keys(address, product, "");
-      while (!page.isEmpty() && compared < MAX_KEYS && System.nanoTime() - start < PULL_NANOS) {
-        compared += page.size();
-        fetched += fetchNewer(product, page, peer);
-        page = client.keys(address, product, page.get(page.size() - 1).name());
-      }
-      report.accept(product, "");
-    } catch (PeerException | StoreException | RejectedException e) {
-      report.accept(product, String.valueOf(e.getMessage()));
-      log.log(Level.WARNING, String.valueOf(e.getMessage()));
+    List<RemoteKey> page = client.keys(address, product, "");
+    hasAll.accept(false);
+    while (!page.isEmpty() && compared < MAX_KEYS && System.nanoTime() - start < PULL_NANOS) {
+      compared += page.size();
+      fetched += fetchNewer(product, page, peer);
+      page = client.keys(address, product, page.get(page.size() - 1).name());
     }
+    hasAll.accept(page.isEmpty());
+    report.accept(product, "");
     log.log(
         fetched > 0 ? Level.INFO : Level.DEBUG,
         product + " compared with " + node + ": " + compared + " keys, " + fetched + " fetched");

@@ -218,6 +218,9 @@ final class PeerServer implements AutoCloseable {
   }
 
   private void writeKeys(ByteArrayOutputStream out, String product, String after) {
+    if (!index.hasRead(product)) { // An empty list would claim that there are no keys.
+      throw new PeerException("the peer is still reading its configuration", null);
+    }
     int count = 0;
     // No name contains the NUL character, so this starts at the first name after the given one.
     for (Map.Entry<String, KeyState> key : index.keys(product).tailMap(after + '\0').entrySet()) {

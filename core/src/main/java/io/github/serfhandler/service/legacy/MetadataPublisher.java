@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
@@ -364,9 +365,10 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    * that a new node that has not received the key yet still supersedes the existing version.
    */
   private Update next(Key key, Optional<JsonObject> content) throws InterruptedException {
-    long number = replica.newest(key).map(update -> update.version().number() + 1).orElse(0L);
+
     long minutes = Duration.ofMillis(clock.millis()).toMinutes();
-    return signer.apply(Update.of(key, Math.max(number, minutes), content));
+    return signer.apply(
+        Update.of(key, NextVersion.of(replica.store(), key).atLeast(minutes).number(), content));
   }
 
   /**

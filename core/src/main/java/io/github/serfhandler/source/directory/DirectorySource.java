@@ -1,5 +1,7 @@
 package io.github.serfhandler.source.directory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.Update;
@@ -9,6 +11,7 @@ import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.SourceListing;
 import io.github.serfhandler.source.directory.DirectoryScan.Item;
+import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,6 +71,13 @@ public final class DirectorySource implements ConfigSource {
 
   /** The commit that was checked out at the last listing. */
   private String commit = "";
+
+  /** The checkout from which {@link #commitTime} was last derived. */
+  @GuardedBy("this")
+  private GitCheckout.State timed = GitCheckout.NONE;
+
+  @GuardedBy("this")
+  private long commitTime;
 
   /** The last commit whose files were all reported. */
   private String reportedCommit = "";
@@ -143,7 +153,7 @@ public final class DirectorySource implements ConfigSource {
   public SourceListing list(SourceFeed feed) throws SourceException, InterruptedException {
     round++;
     written.addAll(watch.written());
-    GitCheckout.State checkout = git.inspect();
+    GitCheckout.State checkout = inspect();
     DirectoryScan scan = DirectoryScan.of(root, maxKeys, new LastScan(), folders);
     written.clear();
     long now = nanoTime.getAsLong();
@@ -208,6 +218,37 @@ public final class DirectorySource implements ConfigSource {
       watch.add(folders.cached());
     }
     return isComplete ? SourceListing.COMPLETE : SourceListing.INCOMPLETE;
+  }
+
+  private synchronized GitCheckout.State inspect() throws InterruptedException {
+    GitCheckout.State now = git.inspect();
+    if (now.time() != timed.time() || !now.shown().commit().equals(timed.shown().commit())) {
+      commitTime = now.time() == 0 ? 0 : Math.max(commitTime + 1, now.time());
+      timed = now;
+    }
+    return now;
+  }
+
+  /**
+   * Returns the time of the commit that is checked out, in seconds since 1970; 0 outside a
+   * checkout. A switch to an older commit is deliberate, and advances the time too.
+   */
+  public synchronized long commitTime() {
+    return commitTime;
+  }
+
+  /** A file has the time of its pull, which says nothing if the pulled commit is old. */
+  private SourceEntry entry(Item item, byte[] value) {
+    long nanos =
+        Math.min(FileFingerprint.of(item.file()).timeNanos(), item.fingerprint().timeNanos());
+    long modified = Math.max(1, TimeUnit.NANOSECONDS.toSeconds(nanos));
+    long committed = commitTime();
+    return new SourceEntry(
+        item.key(),
+        0,
+        Optional.of(Payload.of(value)),
+        item.format(),
+        committed == 0 ? modified : Math.min(modified, committed));
   }
 
   /** Reports the files that look like configuration but yield no key. */
@@ -313,7 +354,7 @@ public final class DirectorySource implements ConfigSource {
   }
 
   /** Reads and reports files in batches to limit memory use. */
-  private static void report(List<FileState> quiet, SourceFeed feed) throws InterruptedException {
+  private void report(List<FileState> quiet, SourceFeed feed) throws InterruptedException {
     for (int i = 0; i < quiet.size(); ) {
       List<FileState> batch = new ArrayList<>();
       List<SourceEntry> entries = new ArrayList<>();
@@ -333,8 +374,7 @@ public final class DirectorySource implements ConfigSource {
     }
   }
 
-  private static Optional<SourceEntry> read(Item item, SourceFeed feed)
-      throws InterruptedException {
+  private Optional<SourceEntry> read(Item item, SourceFeed feed) throws InterruptedException {
     String problem = item.problem();
     if (problem.isEmpty()) {
       try {
@@ -342,7 +382,7 @@ public final class DirectorySource implements ConfigSource {
         if (bytes.isEmpty()) {
           feed.present(item.key());
         }
-        return bytes.map(value -> SourceEntry.of(item.key(), 0, item.format(), value));
+        return bytes.map(value -> entry(item, value));
       } catch (IOException e) {
         problem = DirectoryScan.problem(e);
       }
@@ -367,12 +407,12 @@ public final class DirectorySource implements ConfigSource {
     if (!item.problem().isEmpty()) {
       throw failed(key, item.problem());
     }
-    if (git.inspect().isIncomplete(item.fingerprint())) {
+    if (inspect().isIncomplete(item.fingerprint())) {
       throw failed(key, "is not read until git has written all files of the commit");
     }
     try {
       byte[] bytes = item.read().orElseThrow(() -> failed(key, "is being written; retrying"));
-      return Optional.of(SourceEntry.of(key, 0, item.format(), bytes));
+      return Optional.of(entry(item, bytes));
     } catch (IOException e) {
       throw failed(key, DirectoryScan.problem(e));
     }

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 /**
  * Reads the state of the git checkout that contains a directory from the files in {@code .git}.
  * Thread-safe. The program {@code git} is run only where those files are not enough: for commits in
- * a reftable, and to test whether one commit contains another.
+ * a reftable, for the time of a commit, and to test whether one commit contains another.
  *
  * <p>git writes the files of a commit one at a time. If it is killed or the disk is full, it leaves
  * a truncated file, which may still be valid YAML. Files that have changed since git began writing
@@ -78,6 +78,7 @@ final class GitCheckout {
   private static final String IN_REFTABLE = "refs/heads/.invalid";
 
   private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40,64}");
+  private static final Pattern TIMESTAMP = Pattern.compile("(?m)^([0-9]{1,12}) [0-9a-f]+$");
   private static final Pattern BRANCH = Pattern.compile("ref: (refs/heads/[^\\s:]+)\\s*");
 
   /** The commit in FETCH_HEAD that is to be merged. */
@@ -91,8 +92,9 @@ final class GitCheckout {
    * @param until the latest time at which that write ends; before {@code from} if git is not
    *     writing
    * @param isBehind whether a commit was fetched but is not checked out
+   * @param time the time of the commit that is checked out, in seconds since 1970; 0 if unknown
    */
-  record State(Checkout shown, long from, long until, boolean isBehind) {
+  record State(Checkout shown, long from, long until, boolean isBehind, long time) {
     /** Returns whether git may be writing files at this time, in nanoseconds since 1970. */
     boolean isWriting(long timeNanos) {
       return from <= timeNanos && timeNanos < until;
@@ -106,7 +108,7 @@ final class GitCheckout {
   }
 
   /** The state of a directory that is not in a checkout. */
-  static final State NONE = new State(new Checkout("", "", 0, "", ""), 0, 0, false);
+  static final State NONE = new State(new Checkout("", "", 0, "", ""), 0, 0, false, 0);
 
   private record Text(FileFingerprint fingerprint, String text) {}
 
@@ -209,7 +211,17 @@ final class GitCheckout {
     long until =
         unfinished.exists() ? Long.MAX_VALUE : lock.exists() ? lock.timeNanos() + MAX_WRITING : 0;
     Checkout shown = new Checkout(shorten(commit), branch, fetched, problem, remedy);
-    return new State(shown, from, until, isBehind);
+    return new State(shown, from, until, isBehind, time(git, commit));
+  }
+
+  @GuardedBy("this")
+  private long time(Path git, String commit) throws InterruptedException {
+    if (!COMMIT.matcher(commit).matches()) {
+      return 0;
+    }
+    ProgramResult answer = runGit(git, List.of(), "rev-list", "--timestamp", "-1", commit);
+    Matcher time = TIMESTAMP.matcher(String.join("\n", answer.output()));
+    return time.find() ? Long.parseLong(time.group(1)) : 0;
   }
 
   /** Returns the prefix of a git command line that a remedy can suggest for this checkout. */

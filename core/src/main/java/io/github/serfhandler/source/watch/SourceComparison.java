@@ -1,8 +1,10 @@
 package io.github.serfhandler.source.watch;
 
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
@@ -19,17 +21,11 @@ import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.ValueFormat;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the entries of a source with this node's replica of the configuration, and decides what
@@ -41,25 +37,16 @@ import org.jspecify.annotations.Nullable;
  * version plus one. The source therefore wins, and a late notification never overwrites a newer
  * value. Several nodes that watch the same source choose the same versions.
  *
- * <p>Nodes may watch different sources that disagree on a key. A value then yields to the other
- * source's value until it changes, so the most recently changed value applies and the nodes do not
- * overwrite each other forever.
+ * <p>The exception is a value that another node's source has superseded, or that may have been
+ * purged; see {@link SourceAge}.
  */
 final class SourceComparison {
   private static final String OTHER_STORE =
       "another node watches a source with a different value, which takes precedence"
-          + " until this value changes; remove the key from one of the sources";
+          + " until this value changes; update this copy, or remove the key from one of the sources";
 
-  /**
-   * Maximum time that other nodes may take to respond to a first version with their higher version.
-   */
-  private static final Duration CORRECTION_WINDOW = Duration.ofMinutes(2);
-
-  /**
-   * The response time allowed if the higher version is version 2. It is shorter because version 2
-   * may also be a regular update from another node.
-   */
-  private static final Duration SECOND_VERSION_WINDOW = Duration.ofSeconds(15);
+  private static final String PURGED =
+      "the key was purged, and this value may be one of the erased ones; update this copy, or change or remove the value";
 
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
@@ -67,11 +54,7 @@ final class SourceComparison {
   private final Broadcaster broadcaster;
   private final Sources.PublishSettings settings;
 
-  /** A value that was published to overwrite another source's value, and its version number. */
-  private record Replacement(SourceValue value, long number) {}
-
-  /** The last replacement of each key. */
-  private final Map<Key, Replacement> replacements = new ConcurrentHashMap<>();
+  private final SourceAge age;
 
   SourceComparison(
       ConfigSource source,
@@ -84,6 +67,7 @@ final class SourceComparison {
     this.replica = replica;
     this.broadcaster = broadcaster;
     this.settings = settings;
+    this.age = new SourceAge(source, replica.store());
   }
 
   /** The action that results from comparing an entry. */
@@ -111,6 +95,8 @@ final class SourceComparison {
     LEFT_OUT,
     /** The value cannot be published now, but that may change even if the value does not. */
     LEFT_OUT_FOR_NOW,
+    /** The nodes have a newer value, or have purged this one. */
+    OUTDATED,
     /** The source could not be read. */
     UNREADABLE,
     /** Another error occurred. */
@@ -175,12 +161,13 @@ final class SourceComparison {
    * Compares an entry with the replica and decides what to do.
    *
    * @param isRead whether the entry was just read directly from the source
+   * @param isListed whether the entry comes from a listing
    */
-  Decision decide(SourceEntry entry, boolean isRead) throws InterruptedException {
+  Decision decide(SourceEntry entry, boolean isRead, boolean isListed) throws InterruptedException {
     Key key = entry.key();
     boolean isDeletion = entry.isDeletion();
     try {
-      return asRollingUpdate(compare(entry, isRead));
+      return asRollingUpdate(compare(entry, isRead, isListed), entry.revision());
     } catch (RejectedException | TooLongException e) {
       return Decision.notPublished(Outcome.LEFT_OUT, isDeletion, String.valueOf(e.getMessage()));
     } catch (OutOfMemoryError | StackOverflowError e) {
@@ -197,14 +184,14 @@ final class SourceComparison {
 
   /** Allows the value of a key to overwrite another source's value again. */
   void forget(Key key) {
-    replacements.remove(key);
+    age.forget(key);
   }
 
   /**
    * Turns a change of content into a rolling update if the settings enable that. Deletions and new
    * signatures of unchanged content go to all nodes at once.
    */
-  private Decision asRollingUpdate(Decision decision) throws InterruptedException {
+  private Decision asRollingUpdate(Decision decision, long revision) throws InterruptedException {
     Update update = decision.update().orElse(null);
     if (update == null
         || update.isDeletion()
@@ -222,14 +209,14 @@ final class SourceComparison {
       }
       return decision;
     }
+    Optional<Update> queued =
+        Optional.of(update.withNumber(revision)); // The queue chooses the number.
     return settings
         .rollouts()
         .get()
         .failure(update)
         .map(reason -> Decision.of(Outcome.LEFT_OUT, rolloutFailure(update.key(), reason)))
-        .orElse(
-            new Decision(
-                Outcome.ROLLING, decision.value(), decision.update(), "", decision.hints()))
+        .orElse(new Decision(Outcome.ROLLING, decision.value(), queued, "", decision.hints()))
         .withValue(decision.value().orElseThrow().with(SourceValue.State.ROLLING));
   }
 
@@ -239,7 +226,7 @@ final class SourceComparison {
         .formatted(reason, key.product(), key.name());
   }
 
-  private Decision compare(SourceEntry entry, boolean isRead)
+  private Decision compare(SourceEntry entry, boolean isRead, boolean isListed)
       throws SourceException, InterruptedException {
     Key key = entry.key();
     Optional<Entry> stored = replica.store().entry(key);
@@ -273,18 +260,26 @@ final class SourceComparison {
     if (isEqual
         && (settings.key().isEmpty()
             || (replica.isAccepted(key) && !hasNewKey(key, stored.orElseThrow(), content)))) {
+      age.applied(key, value, newest.orElseThrow().number());
       return new Decision(Outcome.UNCHANGED, Optional.of(value), Optional.empty(), "", hints);
     }
     notes.forEach(note -> hints.add(key + ": " + note));
-    if (newest.isEmpty() || entry.revision() > newest.get().number()) {
-      Update update = update(key, Math.max(1, entry.revision()), content);
+    SourceValue last = Objects.requireNonNullElse(snapshot.value(key), SourceValue.UNKNOWN);
+    boolean hasChanged = value.differsFrom(last);
+    // A source with revisions is listed again after it was restored from a backup.
+    if ((!hasChanged || (isListed && entry.revision() > 0)) && age.predatesPurge(entry, value)) {
+      return Decision.of(Outcome.OUTDATED, PURGED).withValue(value);
+    }
+    long number = NextVersion.of(replica, key).atLeast(entry.revision()).number();
+    if (newest.isEmpty() || entry.revision() == number) {
+      Update update = update(key, number, content, age.timeOf(entry, hasChanged));
       return new Decision(Outcome.CHANGED, Optional.of(value), Optional.of(update), "", hints);
     }
     if (!isRead) {
       SourceEntry now =
           source.read(key).orElseGet(() -> SourceEntry.deleted(key, entry.revision()));
       return now.isDeletion() == entry.isDeletion()
-          ? compare(now, true)
+          ? compare(now, /* isRead= */ true, isListed)
           // The key changed in the meantime, and the source will report that too.
           : Decision.NOTHING;
     }
@@ -294,26 +289,20 @@ final class SourceComparison {
               + newest.get()
               + ", the highest possible version; no later version can be published");
     }
-    boolean isOfStore =
-        !isEqual
-            && !entry.isDeletion()
-            && replica.store().history(key).stream().limit(1).anyMatch(Entry::isFromStore);
-    Replacement mine = replacements.get(key);
-    boolean hasReplaced =
-        mine != null && mine.value().equals(value) && mine.number() < newest.get().number();
-    SourceValue last = Objects.requireNonNullElse(snapshot.value(key), SourceValue.UNKNOWN);
-    boolean hasChanged = last.isKnown() && !last.equals(value);
-    if (isOfStore && (hasReplaced || (!hasChanged && isBehind(key, value)))) {
-      return new Decision(
-          Outcome.LEFT_OUT_FOR_NOW, Optional.of(value), Optional.empty(), OTHER_STORE, hints);
+    if (!isEqual && age.isOutdated(entry, value, hasChanged)) {
+      return entry.isDeletion()
+          ? Decision.of(
+              Outcome.KEPT, key + " is missing from this checkout, but a newer commit has it")
+          : Decision.of(Outcome.OUTDATED, OTHER_STORE).withValue(value);
     }
-    Update update = update(key, newest.get().number() + 1, content);
+    boolean isOfStore = !isEqual && !entry.isDeletion() && stored.orElseThrow().isFromStore();
+    Update update = update(key, number, content, age.timeOf(entry, hasChanged));
     boolean isUnchanged = !entry.isDeletion() && value.equals(last);
     // A source that was restored from a backup continues from the backup's revision.
     boolean hadLast = last.isKnown() ? stored.filter(last::matches).isPresent() : isOfStore;
     boolean isReplaced = !isEqual && !hadLast && (entry.revision() > 0 || isUnchanged);
     if (isOfStore) {
-      replacements.put(key, new Replacement(value, update.version().number()));
+      age.applied(key, value, number);
     }
     return new Decision(
         isReplaced ? Outcome.REPLACED : Outcome.CHANGED,
@@ -337,40 +326,6 @@ final class SourceComparison {
             Update.of(key, stored.version().number(), content),
             settings.key().orElseThrow()::sign)
         && replica.store().staged(key).isEmpty();
-  }
-
-  /**
-   * Returns whether the nodes had this value before they received a newer one from another source.
-   * Both sources may be clones of one repository, with this one pulled later.
-   */
-  private boolean isBehind(Key key, SourceValue value) throws InterruptedException {
-    String own = Entry.STORE + source.name();
-    @Nullable Entry next = null;
-    for (Entry entry : replica.store().history(key)) {
-      if (value.matches(entry)) {
-        return next == null || !entry.origin().equals(own) || !isCorrection(entry, next);
-      } else if (!entry.isFromStore() || entry.origin().equals(own)) {
-        return false;
-      }
-      next = entry;
-    }
-    return false;
-  }
-
-  /**
-   * Returns whether other nodes responded to this node's first version of a key with a version that
-   * they already had. This happens when the node that watches a source has been set up from
-   * scratch.
-   */
-  private static boolean isCorrection(Entry first, Entry next) {
-    try {
-      Instant answered = Instant.parse(next.time());
-      Duration longest = next.version().number() == 2 ? SECOND_VERSION_WINDOW : CORRECTION_WINDOW;
-      return first.version().number() == 1
-          && Instant.parse(first.time()).plus(longest).isAfter(answered);
-    } catch (DateTimeParseException e) {
-      return false;
-    }
   }
 
   /**
@@ -408,13 +363,13 @@ final class SourceComparison {
     return value;
   }
 
-  private Update update(Key key, long version, Optional<JsonObject> content) {
+  private Update update(Key key, long version, Optional<JsonObject> content, long time) {
     if (settings.key().isEmpty() && replica.requiresSignature()) {
       throw new RejectedException(
           "rejected on this node: it accepts only configuration signed by a trusted key; set"
               + " config.signing_key_file on this node");
     }
-    Update update = Update.of(key, version, content);
+    Update update = Update.of(key, version, content).with(Authorship.UNKNOWN.at(time));
     Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
     broadcaster.requireSendable(signed);
     return signed;

@@ -92,6 +92,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** Delay before a value is compared again if its rolling update has ended without a verdict. */
   private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
 
+  private static final Duration CATCH_UP_PAUSE = Duration.ofMillis(100);
   private static final Duration STEP_DELAY = Duration.ofSeconds(1);
   private static final String FOLLOWING = "following";
 
@@ -320,7 +321,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
                 .collect(Collectors.toSet());
         last.keySet().removeAll(retainLost(deleted));
       }
-      compare(last.values(), this);
+      compareWhenCaughtUp(last.values(), this);
       requestStep();
     }
 
@@ -435,7 +436,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       missing.removeAll(retainLost(missing));
       missing.removeAll(retainMoved(missing, feed));
     }
-    compare(
+    compareWhenCaughtUp(
         missing.stream().map(key -> SourceEntry.deleted(key, listing.revision())).toList(), feed);
   }
 
@@ -492,6 +493,23 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return count + (count == 1 ? " key" : " keys");
   }
 
+  /** Waits until this node knows the other nodes' versions of the entries, and compares them. */
+  private void compareWhenCaughtUp(Collection<SourceEntry> entries, Feed feed)
+      throws InterruptedException {
+    Set<String> products =
+        entries.stream()
+            .filter(entry -> !entry.isEmpty())
+            .map(entry -> entry.key().product())
+            .collect(Collectors.toSet());
+    products.forEach(replica::keep);
+    while (!broadcaster.caughtUp(products::contains).getNow(false)) {
+      if (closing.await(CATCH_UP_PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw new InterruptedException();
+      }
+    }
+    compare(entries, feed);
+  }
+
   /** Publishes the entries that differ from the replica. The entries must have distinct keys. */
   private synchronized void compare(Collection<SourceEntry> entries, Feed feed)
       throws InterruptedException {
@@ -501,8 +519,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       Key key = entry.key();
       snapshot.reached(entry.revision());
       rechecks.remove(key);
-      if (!entry.isDeletion()) {
-        snapshot.addIfMissing(key);
+      if (!entry.isDeletion() && snapshot.value(key) == null) {
+        // After the first listing, the source is known to have lacked the key.
+        snapshot.put(key, isFollowing() ? SourceValue.DELETED : SourceValue.UNKNOWN);
       }
       Decision decision = decide(entry, feed);
       applyDecision(key, decision, feed);
@@ -510,7 +529,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         settings.rollouts().orElseThrow().add(decision.update().orElseThrow(), feed.isFirst, this);
       } else {
         decision.update().ifPresent(updates::add);
-        if (decision.isFinal() && !decision.isDecidedElsewhere()) {
+        if (decision.outcome() == Outcome.OUTDATED
+            || (decision.isFinal() && !decision.isDecidedElsewhere())) {
           settings.rollouts().ifPresent(queue -> queue.remove(key));
         }
       }
@@ -525,6 +545,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
     deleted.removeAll(apply(updates, feed));
     for (Key key : deleted) {
+      comparison.forget(key);
       snapshot.remove(key);
       log.resolved(key.toString());
     }
@@ -552,12 +573,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
                   .formatted(entry.key(), next.get().source.name()))
           .withValue(SourceValue.DELETED);
     }
-    if (!entry.isEmpty()) {
-      replica.keep(entry.key().product());
-    }
+
     // In a source without revisions, a listed value has just been read, so it is current.
     boolean isRead = feed.listing && entry.revision() == 0 && !entry.isDeletion();
-    return comparison.decide(entry, isRead);
+    return comparison.decide(entry, isRead, feed.listing);
   }
 
   /** Returns the watcher whose value applies once this source loses a key. */
@@ -606,7 +625,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         feed.leftOut(name, decision.reason(), false);
       }
       case LEFT_OUT -> feed.leftOut(name, decision.reason(), true);
-      case LEFT_OUT_FOR_NOW -> {
+      case LEFT_OUT_FOR_NOW, OUTDATED -> {
         feed.leftOut(name, decision.reason(), true);
         rechecks.after(REJECTED_PAUSE, key);
       }
@@ -740,6 +759,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     Key key = rechecks.take();
     if (key == null) {
       return rechecks.remaining(max);
+    }
+    if (!broadcaster.caughtUp(key.product()::equals).getNow(false)) {
+      rechecks.after(STEP_DELAY, key);
+      return 0;
     }
     useClassLoaderOfSource();
     try {

@@ -45,7 +45,7 @@ class FrozenRolloutMessagesTest {
   void writesTheSameMessages() {
     for (Message frozen : release.all(BatchQuery.NAME, "query")) {
       BatchQuery.Signed signed = BatchQuery.parse(frozen.bytes());
-      assertThat(signed.query().payload(signed.signature(), signed.note()))
+      assertThat(signed.query().payload(signed.signature(), signed.note(), signed.base()))
           .asString(UTF_8)
           .isEqualTo(frozen.text());
     }

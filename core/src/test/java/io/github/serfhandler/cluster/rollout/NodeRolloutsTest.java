@@ -11,9 +11,11 @@ import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Trust;
@@ -215,6 +217,56 @@ class NodeRolloutsTest {
     assertThat(send(2, ALL).reason())
         .isEqualTo("another publisher has published version 2 in the meantime");
     assertShows(2);
+  }
+
+  private State sendAfter(long base, BatchQuery query) throws InterruptedException {
+    byte[] payload = query.payload(Optional.empty(), Authorship.UNKNOWN, base);
+    return BatchResponse.parse(node.answer(payload, "web1")).state();
+  }
+
+  @Test
+  void aPublicationWithALowerNumberEndsTheUpdateEvenAfterARestart() throws Exception {
+    assertThat(sendAfter(1, query(3, ALL))).isEqualTo(State.LENT);
+    replica.apply(update(2), "event");
+    node.step();
+    assertThat(node.staged()).isEmpty();
+    assertThat(sendAfter(1, query(3, ALL))).isEqualTo(State.OTHER);
+    node.close();
+    open(Trust.EVERYONE);
+    assertThat(sendAfter(1, query(3, ALL))).isEqualTo(State.OTHER);
+    assertShows(2);
+  }
+
+  @Test
+  void aNodeThatOnlyCatchesUpStagesTheVersionAgain() throws Exception {
+    assertThat(sendAfter(2, query(4, ALL))).isEqualTo(State.LENT);
+    replica.apply(update(2), "peer web2");
+    assertThat(sendAfter(2, query(4, ALL))).isEqualTo(State.LENT);
+    assertShows(4);
+  }
+
+  @Test
+  void knowsTheNumberOfAnUpdateThatOtherNodesHaveStaged() throws Exception {
+    BatchQuery query =
+        new BatchQuery(
+            KEY,
+            at(3),
+            update(3).content(),
+            OTHERS,
+            1,
+            "db1",
+            "a",
+            Duration.ofMinutes(1),
+            1,
+            2,
+            List.of(),
+            false);
+    node.answer(query.payload(Optional.empty()), "web1");
+    node.step();
+    replica.rollouts(node);
+    assertShows(1);
+    assertThat(NextVersion.of(replica, KEY).number()).isEqualTo(4);
+    assertThat(NextVersion.of(replica, KEY).rollingNumber()).isEqualTo(3);
   }
 
   private BatchResponse sendJointly(List<Update> updates, Window window)
@@ -668,7 +720,7 @@ class NodeRolloutsTest {
     assertThat(send(2, Window.STATUS_REQUEST).state()).isEqualTo(State.RETURNED);
     assertThat(send(2, ALL).state()).isEqualTo(State.RETURNED);
     assertShows(1);
-    assertThat(RollbackMarker.above(replica.store(), update(2)).version()).isEqualTo(at(3));
+    assertThat(NextVersion.of(replica, KEY).rollingNumber()).isEqualTo(3);
     assertThat(send(3, ALL).state()).isEqualTo(State.LENT);
     assertShows(3);
 

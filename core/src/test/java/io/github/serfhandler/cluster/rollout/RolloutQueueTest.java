@@ -11,6 +11,7 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedT
 import io.github.serfhandler.cluster.rollout.Rollout.FailureKind;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;

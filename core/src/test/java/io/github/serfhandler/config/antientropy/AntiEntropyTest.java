@@ -16,6 +16,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how a single node reacts to anti-entropy messages. */
 class AntiEntropyTest implements GossipNetwork {
@@ -72,6 +74,26 @@ class AntiEntropyTest implements GossipNetwork {
     assertThat(pulls).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, 1, 0", "3, 100, 1", "1000, 100, 0"})
+  void asksOthersToPullOnlyABacklogThatIsWorthIt(int nodes, int changes, int requests) {
+    self = "me";
+    convergence.clusterSize(nodes);
+    for (int i = 0; i < changes; i++) {
+      holds("k" + i, revision(1, "x"));
+      convergence.broadcast(PRODUCT, "k" + i, now);
+    }
+    pass(60);
+    assertThat(digests).filteredOn(digest -> digest.items().isEmpty()).hasSize(requests);
+    assertThat(repairs).as("nodes without a peer port need gossip").hasSize(changes);
+  }
+
+  @Test
+  void pullsTheBacklogOfAnotherNode() {
+    receive(new Digest(PRODUCT, "peer", false, List.of()));
+    assertThat(pulls).containsExactly("peer");
+  }
+
   @Test
   void usesGossipIfThePullHasNoEffect() {
     holds("a", revision(1, "x"));
@@ -113,7 +135,7 @@ class AntiEntropyTest implements GossipNetwork {
       pass(0.1);
     }
     assertThat(directRequests).isEqualTo(before + 1);
-    convergence.directDigestReceived(response, now);
+    convergence.directDigestReceived(response, now, (product, hasAll) -> {});
   }
 
   private static byte[] direct(KeyDigest... lines) {

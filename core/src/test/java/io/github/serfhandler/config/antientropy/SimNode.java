@@ -220,7 +220,11 @@ final class SimNode implements GossipNetwork {
   private void sendDigest(SimNode to, byte[] request) {
     byte[] digest = isOlder ? null : convergence.digestRequested(request).orElse(null);
     if (digest != null) {
-      simulation.send(this, to, () -> to.convergence.directDigestReceived(digest, simulation.now));
+      simulation.send(
+          this,
+          to,
+          () ->
+              to.convergence.directDigestReceived(digest, simulation.now, (product, hasAll) -> {}));
     }
   }
 

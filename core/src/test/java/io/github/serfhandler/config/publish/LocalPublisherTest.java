@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.ReplicaTest;
+import io.github.serfhandler.config.RollbackMarker;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -24,6 +27,8 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LocalPublisherTest {
   private static final Key DB = new Key("shop", "db");
@@ -117,6 +122,52 @@ class LocalPublisherTest {
     assertThat(sent).hasSize(3);
     assertThat(publish("{\"a\": 2}")).isTrue();
     assertThat(newest().number()).isEqualTo(4);
+  }
+
+  private void stage(long number) throws InterruptedException {
+    Update update = Update.of(DB, number, object("{\"staged\": true}"));
+    replica.stage(update, new StagedVersion(update.version(), 1, "0", "web1"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{\"a\": 1}", "{\"a\": 2}"})
+  void anyWriteSupersedesAStagedVersion(String value) throws Exception {
+    publish("{\"a\": 1}");
+    stage(3);
+    assertThat(publish(value)).isTrue();
+    assertThat(newest()).isEqualTo(Version.of(4, object(value)));
+    assertThat(replica.store().staged(DB)).isEmpty();
+  }
+
+  @Test
+  void deletesAKeyThatIsOnlyStaged() throws Exception {
+    stage(2);
+    assertThat(publisher.publish(DB, Optional.empty(), newest -> true, "api")).isTrue();
+    assertThat(newest()).isEqualTo(Version.ofDeletion(3));
+  }
+
+  @Test
+  void writesAboveEveryNumberThatIsInUse() throws Exception {
+    stage(3);
+    replica.giveBack(DB, "");
+    publish("{\"after\": \"rollback\"}");
+    assertThat(newest().number()).isEqualTo(4);
+
+    replica.apply(RollbackMarker.of(DB, Version.ofDeletion(6)), "event");
+    publish("{\"after\": \"rollback elsewhere\"}");
+    assertThat(newest().number()).isEqualTo(7);
+
+    replica.apply(new PurgeMarker(DB, 10).asUpdate(10), "event");
+    publish("{\"after\": \"purge\"}");
+    assertThat(newest().number()).isEqualTo(11);
+
+    replica.missed(DB, Version.of(15, JsonObject.EMPTY), "cannot fetch it");
+    publish("{\"after\": \"failed fetch\"}");
+    assertThat(newest().number()).isEqualTo(16);
+
+    replica.missed(DB, Version.of(Version.MAX_NUMBER - 1, JsonObject.EMPTY), "cannot fetch it");
+    publish("{\"after\": \"implausible claim\"}");
+    assertThat(newest().number()).isEqualTo(17);
   }
 
   @Test

@@ -89,6 +89,7 @@ class ConfigSyncTest {
             Budgets.unlimited(),
             PeerMessages.none(),
             () -> false,
+            () -> false,
             files,
             confDir,
             now::get,

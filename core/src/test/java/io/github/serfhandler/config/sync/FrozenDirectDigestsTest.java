@@ -72,6 +72,7 @@ class FrozenDirectDigestsTest {
                 Budgets.unlimited(),
                 peer.messages(),
                 () -> false,
+                () -> false,
                 files,
                 confDir,
                 System::nanoTime,

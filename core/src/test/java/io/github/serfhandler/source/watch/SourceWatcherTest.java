@@ -7,6 +7,7 @@ import static org.assertj.core.groups.Tuple.tuple;
 
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -369,6 +370,24 @@ class SourceWatcherTest {
       second.settle();
       assertThat(second.content("shop/db")).isEqualTo("{\"v\":2}");
       assertThat(second.version("shop/db")).isEqualTo(2);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPurgedValueIsNotPublishedAgainButANewOneIs(boolean hasRevisions) throws Exception {
+    InMemorySource source = new InMemorySource(hasRevisions);
+    source.put("shop/db", "{\"password\":\"leaked\"}");
+    try (WatchingNode node = new WatchingNode(directory, source, DeletePolicy.OFF)) {
+      node.list();
+      node.receiveDeletion("shop/db", 10);
+      node.replica.apply(new PurgeMarker(Key.parse("shop/db"), 10).asUpdate(10), "event");
+      node.settle();
+      node.list();
+      assertThat(node.isDeleted("shop/db")).isTrue();
+      assertThat(node.follower.problems()).singleElement().asString().contains("was purged");
+      node.report(source.put("shop/db", "{}"));
+      assertThat(node.content("shop/db")).isEqualTo("{}");
     }
   }
 

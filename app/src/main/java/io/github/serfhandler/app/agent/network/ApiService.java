@@ -163,7 +163,7 @@ final class ApiService implements PortService {
         .get(SettingsTable.API_SOCKET)
         .ifPresent(path -> server.socket(path, settings.value(SettingsTable.API_ALLOW)));
     if (server.hasSocket()) {
-      CommandRoutes.add(server, services, statuses);
+      CommandRoutes.add(server, services, statuses, publisher);
       relay.addTo(server);
     }
     MonitoringRoutes.add(server, metrics);

@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.commands.config;
 
-import io.github.serfhandler.cluster.rollout.RollbackMarker;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.util.Names;

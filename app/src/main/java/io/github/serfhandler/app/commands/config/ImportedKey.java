@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands.config;
 
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
@@ -36,10 +37,11 @@ public record ImportedKey(String name, Key key, JsonObject content, Optional<Lon
    * it.
    */
   long numberAfter(NextVersion next) {
-    long lowest = next.number();
+
     // For a new key, even version 0 is possible.
-    boolean isNew = next.newest().isEmpty() && next.rejected() < 0;
-    return number.map(exported -> isNew ? exported : Math.max(lowest, exported)).orElse(lowest);
+    return next.equals(NextVersion.FIRST)
+        ? number.orElse(next.number())
+        : next.atLeast(number.orElse(0L)).number();
   }
 
   /** Fails if replacing the newest version of the nodes requires {@code --force}. */

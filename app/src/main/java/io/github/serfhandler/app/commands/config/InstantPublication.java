@@ -71,8 +71,7 @@ final class InstantPublication {
   int send(Optional<Version> base, Set<String> answering) throws InterruptedException {
     // This node may have received a newer version since the others were queried.
     if (base.isPresent()) {
-      new NextVersion(update.key(), local.store().newest(update.key()), -1, false)
-          .checkBase(base.get());
+      KnownVersions.of(local.store(), update.key()).checkBase(base.get());
     }
     boolean waits = invocation.value(NodeResults.WAIT);
     Payload payload = Payload.of(ConfigMessage.withEffects(update));

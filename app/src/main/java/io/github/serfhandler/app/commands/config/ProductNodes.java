@@ -29,6 +29,7 @@ import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Trust;
@@ -147,7 +148,9 @@ public final class ProductNodes {
      * @param trust verifies the signatures of the versions that the nodes report
      */
     public Optional<Version> newest(Key key, Trust trust) {
-      return NextVersion.of(key, Optional.empty(), this, trust, warning -> {}).newest();
+      return new KnownVersions(key, Optional.empty(), NextVersion.FIRST, /* isUnknown= */ true)
+          .with(this, trust, warning -> {})
+          .newest();
     }
 
     /** Returns the nodes on which serf-handler has responded, even if not with a status. */

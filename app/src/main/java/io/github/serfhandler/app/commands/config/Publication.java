@@ -17,6 +17,7 @@ import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -253,12 +254,12 @@ public final class Publication {
       if (taken.isEmpty()) {
         return update;
       }
-      NextVersion next = new NextVersion(update.key(), taken, -1, false);
-      base.ifPresent(next::checkBase);
+      KnownVersions versions = KnownVersions.of(local.store(), update.key());
+      base.ifPresent(versions::checkBase);
       if (imported != null && !invocation.value(FORCE)) {
         imported.checkReplaces(taken.get());
       }
-      update = cluster.sign(update.withNumber(next.number()), plan.answers);
+      update = cluster.sign(update.withNumber(versions.next().number()), plan.answers);
     }
   }
 
@@ -273,7 +274,7 @@ public final class Publication {
       Publication publication = new Publication(invocation, command, Optional.of(base), client);
       Known known = publication.ask(key);
       if (invocation.given(VERSION).isEmpty()) {
-        long unused = known.next.number();
+        NextVersion unused = known.versions.requireNext();
       }
       if (!isRolling) {
         publication.checkRollingNotRequired(key, false, known.answers);
@@ -303,16 +304,14 @@ public final class Publication {
     return isRolling;
   }
 
-  /**
-   * What the nodes report about a key.
-   *
-   * @param next the next version that can be published
-   */
-  private record Known(ProductNodes.Answers answers, NextVersion next, StorageCheck storage) {}
+  /** What the nodes report about a key. */
+  private record Known(
+      ProductNodes.Answers answers, KnownVersions versions, StorageCheck storage) {}
 
   /** Queries the nodes for their version, and fails if the base version is not the newest. */
   private Known ask(Key key) throws InterruptedException {
-    Optional<Version> own = local.store().newest(key);
+    KnownVersions stored = KnownVersions.of(local.store(), key);
+    Optional<Version> own = stored.newest();
     // Wait for all nodes, because the last to respond may be the one that requires rolling updates.
     ProductNodes.Answers answers = cluster.queryBeforeChange(key, Duration.ZERO).knowing(own);
     if (own.isEmpty()
@@ -325,13 +324,12 @@ public final class Publication {
         own.isPresent() || imported != null || invocation.given(VERSION).isPresent();
     StorageCheck storage = new StorageCheck(invocation, cluster, key, answers, knowsVersion);
     storage.requireProduct();
-    NextVersion next =
-        NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
+    KnownVersions versions = stored.with(answers, Factories.trust(settings), invocation::warn);
     warnIfFromSource(key, answers);
     if (base.isPresent()) {
-      next.checkBase(base.get());
+      versions.checkBase(base.get());
     }
-    return new Known(answers, next, storage);
+    return new Known(answers, versions, storage);
   }
 
   /**
@@ -346,14 +344,18 @@ public final class Publication {
   private Plan plan(Key key, Optional<JsonObject> content) throws InterruptedException {
     Known known = ask(key);
     ProductNodes.Answers answers = known.answers;
-    NextVersion next = known.next;
+    KnownVersions versions = known.versions;
     Optional<Long> number = invocation.given(VERSION);
-    if (content.isEmpty() && number.isEmpty() && next.newest().isEmpty() && !next.isUnknown()) {
+    if (content.isEmpty()
+        && number.isEmpty()
+        && versions.newest().isEmpty()
+        && !versions.isUnknown()
+        && versions.next().staged() < 0) {
       throw new FailedException(
           "cannot delete %s: no node has it; see: serf-handler config status %s"
               .formatted(key, key.product()));
     }
-    Optional<Version> newest = next.newest();
+    Optional<Version> newest = versions.newest();
     boolean isSame =
         number.isEmpty()
             && newest.isPresent()
@@ -372,12 +374,9 @@ public final class Publication {
     if (!isSame && !invocation.value(RollingPublication.ROLLING)) {
       checkRollingNotRequired(key, content.isEmpty(), answers);
     }
-    long version =
-        number.isPresent()
-            ? number.get()
-            : imported == null ? next.number() : imported.numberAfter(next);
+    long version = number.isPresent() ? number.get() : number(versions.requireNext());
     Update update = Update.of(key, Math.min(version, Version.MAX_NUMBER), content);
-    next.checkNewer(update);
+    versions.checkNewer(update);
     try {
       return new Plan(
           withAuthor(cluster.sign(update, answers), answers.earlier()),
@@ -387,6 +386,13 @@ public final class Publication {
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
+  }
+
+  private long number(NextVersion next) {
+    if (imported != null) {
+      return imported.numberAfter(next);
+    }
+    return invocation.value(RollingPublication.ROLLING) ? next.rollingNumber() : next.number();
   }
 
   /**

@@ -20,6 +20,8 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.ProgressWait;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Purges;
@@ -33,6 +35,7 @@ import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -102,18 +105,28 @@ final class Purge {
 
   private void purge() throws InterruptedException {
     ProductNodes.Answers answers = cluster.queryBeforeChange(key, Duration.ZERO);
-    Optional<Version> newest = newest(key, answers);
+    KnownVersions versions = versions(key, answers);
+    Optional<Version> newest = versions.newest();
     long last = newest.map(Version::number).orElse(-1L);
     Optional<Long> given = invocation.given(Publication.VERSION);
-    long unpublished = unpublished(answers, last);
-    long number = given.orElse(Math.max(last, unpublished + 1));
-    boolean isDeleted = newest.map(Version::deleted).orElse(unpublished >= 0);
+    boolean isStaged = versions.next().staged() > last;
+    long number = given.orElse(isStaged ? versions.next().number() : Math.max(0, last));
+    boolean isDeleted = newest.map(Version::deleted).orElse(isStaged);
+    List<Entry> history = invocation.configStore().history(key);
+    requireNoLaterCopy(history, number);
     Update deletion = Update.ofDeletion(key, number);
     if (number >= last && !isDeleted) {
       deletion = Publication.deletion(invocation, command, key, client);
       number = Math.max(number, deletion.version().number());
     }
-    Update marker = cluster.sign(marker(number), answers);
+    // These times replace the history as the means to recognise an outdated source.
+    long sourceTime =
+        history.stream().mapToLong(one -> one.authorship().sourceTime()).max().orElse(0);
+    deletion = deletion.with(deletion.authorship().at(sourceTime == 0 ? 0 : sourceTime + 1));
+    Update marker =
+        cluster
+            .sign(marker(number), answers)
+            .with(Authorship.UNKNOWN.at(Instant.now().getEpochSecond()));
     if (number >= last) {
       Publisher.Message unused = cluster.send(cluster.sign(deletion.withNumber(number), answers));
     }
@@ -124,34 +137,32 @@ final class Purge {
     report(number);
   }
 
-  private Optional<Version> newest(Key subject, ProductNodes.Answers answers)
+  private KnownVersions versions(Key subject, ProductNodes.Answers answers)
       throws InterruptedException {
-    Optional<Version> own = invocation.configStore().newest(subject);
-    return NextVersion.of(
-            subject,
-            own,
-            answers.knowing(own),
-            Factories.trust(invocation.settings()),
-            invocation::warn)
-        .newest();
+    KnownVersions own = KnownVersions.of(invocation.configStore(), subject);
+    return own.with(
+        answers.knowing(own.newest()), Factories.trust(invocation.settings()), invocation::warn);
   }
 
-  /**
-   * Returns the highest plausible number of a staged or rolled-back version; -1 if there is none.
-   */
-  private static long unpublished(ProductNodes.Answers answers, long last) {
-    return answers.statuses().values().stream()
-        .flatMap(status -> status.key().stream())
-        .mapToLong(status -> Math.max(status.trying(), status.takenBack().orElse(-1L)))
-        .filter(number -> number > last && number <= last + NextVersion.MAX_STEP)
-        .max()
-        .orElse(-1);
+  /** Fails if the value of the last purged version would survive in a later version. */
+  private void requireNoLaterCopy(List<Entry> history, long number) {
+    List<Version> values =
+        history.stream().map(Entry::version).filter(one -> !one.deleted()).toList();
+    Optional<Version> purged = values.stream().filter(one -> one.number() == number).findFirst();
+    for (Version later : values) {
+      if (later.number() > number && purged.filter(later::hasContentOf).isPresent()) {
+        throw new FailedException(
+            "cannot purge %s up to version %d: %s has the same value; publish another value if that is the current one, and run: %s --version=%d"
+                .formatted(key, number, later, command, later.number()));
+      }
+    }
   }
 
   /** Returns the existing marker if it covers the number, since a lower one must not replace it. */
   private Update marker(long number) throws InterruptedException {
     Key internal = PurgeMarker.keyFor(key);
-    Optional<Version> known = newest(internal, cluster.queryBeforeChange(internal, Duration.ZERO));
+    KnownVersions versions = versions(internal, cluster.queryBeforeChange(internal, Duration.ZERO));
+    Optional<Version> known = versions.newest();
     long version = known.map(Version::number).orElse(-1L);
     // Nodes report only the hash of a content.
     for (long n = version; n >= Math.max(number, version - MAX_RENEWALS); n--) {
@@ -160,7 +171,7 @@ final class Purge {
         return candidate;
       }
     }
-    return new PurgeMarker(key, number).asUpdate(Math.max(number, version + 1));
+    return new PurgeMarker(key, number).asUpdate(versions.next().atLeast(number).number());
   }
 
   /** Sends the marker as a query until each alive node has a final result, or the time is up. */

@@ -12,7 +12,6 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
-import io.github.serfhandler.cluster.rollout.RollbackMarker;
 import io.github.serfhandler.cluster.rollout.Rollout;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant;
@@ -20,6 +19,7 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
@@ -96,11 +96,8 @@ final class RollingPublication {
   private final RollingOutput output;
   private final StorageCheck storage;
 
-  /**
-   * The highest plausible version number. Higher ones are ignored, because any member can claim any
-   * number, and a rolled-back number cannot be reused.
-   */
-  private final long maxNumber;
+  /** The number of the newest published version; -1 if there is none. */
+  private final long base;
 
   private RollingPublication(
       Invocation invocation, SerfClient client, ProductNodes cluster, Key key, Duration timeout) {
@@ -126,7 +123,7 @@ final class RollingPublication {
             accepted(invocation));
     Optional<Version> newest = answers.newest(key, Factories.trust(invocation.settings()));
     this.output = new RollingOutput(invocation, cluster, options.soak(), newest);
-    this.maxNumber = newest.map(Version::number).orElse(0L) + NextVersion.MAX_STEP;
+    this.base = newest.map(Version::number).orElse(-1L);
   }
 
   /** Checks the options of a rolling update before anything is sent. */
@@ -169,7 +166,7 @@ final class RollingPublication {
   /**
    * Publishes an update as a rolling update.
    *
-   * @param update the update, numbered after the newest published version
+   * @param update the update, with its {@link NextVersion#rollingNumber}
    * @param timeout how long a node may take to become healthy; empty for the default
    * @return the exit status
    */
@@ -184,11 +181,7 @@ final class RollingPublication {
         new RollingPublication(
             invocation, client, cluster, update.key(), timeout.orElse(Rollout.TIMEOUT));
     publication.warnOfUnknownServices(invocation);
-    // If a node has already staged the same content, resume that rolling update.
-    long number = Math.max(update.version().number(), publication.highest(KeyStatus::trying));
-    return publication.publish(
-        RollbackMarker.above(new LocalCopy(invocation).store(), update.withNumber(number)),
-        invocation.stopSignal());
+    return publication.publish(update, invocation.stopSignal());
   }
 
   /**
@@ -291,13 +284,14 @@ final class RollingPublication {
     return answers.statuses().values().stream()
         .flatMap(status -> status.key().stream())
         .mapToLong(number)
-        .filter(found -> found <= maxNumber)
+        .filter(NextVersion.FIRST.above(base)::isPlausible)
         .max()
         .orElse(-1);
   }
 
   private int publish(Update next, StopSignal stop) throws InterruptedException {
     RolloutCoordinator lead = RolloutCoordinator.of(host, options, output, next);
+    lead.follow(base);
     lead(lead, stop);
     Update update = lead.update();
     if (lead.rollout().failure().isPresent()) {

@@ -189,7 +189,8 @@ class WhyCommandTest {
             .isEqualTo(3);
       }
       try (HttpServer server = server(socket)) {
-        CommandRoutes.add(server, services, name -> status.formatted(file, "no space left"));
+        CommandRoutes.add(
+            server, services, name -> status.formatted(file, "no space left"), () -> null);
         server.openSocket();
         assertThat(out(why, 1)).contains("no space left").doesNotContain("old news");
       }

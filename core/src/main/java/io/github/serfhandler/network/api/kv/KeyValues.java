@@ -138,7 +138,11 @@ public final class KeyValues implements AutoCloseable {
                       .anyMatch(item -> item.pair().key().equals(one)),
               next);
     }
-    return next.thenComposeAsync(
+    // The response to a prefix claims that no other keys exist.
+    boolean claimsAbsence = many || table.items(selection).isEmpty();
+    CompletableFuture<?> ready =
+        claimsAbsence ? next.thenCompose(unused -> writer.caughtUp(selection)) : next;
+    return ready.thenComposeAsync(
         unused -> read(request, selection, sent, 0), many ? bulkReader : reader);
   }
 

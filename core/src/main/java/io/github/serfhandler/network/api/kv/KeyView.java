@@ -45,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -273,6 +274,13 @@ public final class KeyView implements AutoCloseable {
   /** Returns whether a client may read the keys of a product. */
   public boolean isReadable(String product, Sender sender) {
     return sender.allowed() || isOwn(product);
+  }
+
+  /** Returns whether a selection can include keys of a product. */
+  boolean mayInclude(KeySelection selection, String product) {
+    return isOwn(product)
+        || Stream.of(product + "/", PREFIX + product + "/")
+            .anyMatch(folder -> selection.name().startsWith(folder) || selection.contains(folder));
   }
 
   private boolean isOwn(String product) {

@@ -2,6 +2,7 @@ package io.github.serfhandler.network.api.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
@@ -16,6 +17,7 @@ import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.ServerRequest;
 import io.github.serfhandler.util.http.ServerResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyWriter implements AutoCloseable {
   private static final int MAX_WRITES = 100;
+  private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(5);
   private static final String ORIGIN = "api";
 
   private final KeyView keys;
@@ -228,8 +232,33 @@ final class KeyWriter implements AutoCloseable {
           503,
           "this node cannot publish now: serf-handler is starting, or config.sync or events is off");
     }
+    return caughtUp(selection).thenCompose(unused -> submit(() -> run(write, used, selection)));
+  }
+
+  /**
+   * Waits briefly until this node has the other nodes' versions of a selection, or fails with 503.
+   */
+  CompletableFuture<Void> caughtUp(KeySelection selection) {
+    LocalPublisher used = publisher.get();
+    if (used == null || !keys.isEnabled()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return used.caughtUp(product -> keys.mayInclude(selection, product))
+        .completeOnTimeout(false, CATCH_UP_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+        .thenAccept(
+            isDone -> {
+              if (!isDone) {
+                throw new HttpException(
+                    503,
+                    "cannot access %s yet: this node is still catching up with the other nodes; try again"
+                        .formatted(SafeText.quote(selection.name())));
+              }
+            });
+  }
+
+  private CompletionStage<ServerResponse> submit(Supplier<ServerResponse> work) {
     try {
-      return CompletableFuture.supplyAsync(() -> run(write, used, selection), executor);
+      return CompletableFuture.supplyAsync(work, executor);
     } catch (RejectedExecutionException e) {
       throw new HttpException(503, "too many keys are being written; try again");
     }

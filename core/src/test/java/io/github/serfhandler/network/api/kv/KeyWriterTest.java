@@ -39,11 +39,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,6 +63,8 @@ class KeyWriterTest {
   @TempDir private Path folder;
   private final HttpClient client = HttpClient.newHttpClient();
   private final RecordingLog log = new RecordingLog();
+  private final Semaphore waits = new Semaphore(0);
+  private volatile CompletableFuture<Boolean> catchUp = CompletableFuture.completedFuture(true);
   private KeyValues keys;
   private KeyView view;
   private ConfigStore store;
@@ -98,7 +103,13 @@ class KeyWriterTest {
   }
 
   /** A broadcaster that sends nothing to other nodes. */
-  private static final class Nobody implements Broadcaster {
+  private final class Nobody implements Broadcaster {
+    @Override
+    public CompletableFuture<Boolean> caughtUp(Predicate<String> products) {
+      waits.release();
+      return products.test("shop") ? catchUp.copy() : CompletableFuture.completedFuture(true);
+    }
+
     @Override
     public void requireSendable(Update update) {}
 
@@ -145,6 +156,30 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'a': 2}")).startsWith("403 ").contains("set api.kv: on");
     assertThat(send("DELETE", "shop/db", "").statusCode()).isEqualTo(403);
     assertThat(folder.resolve("shop/db.json")).content().contains("\"a\": 1");
+  }
+
+  @Test
+  void neitherWritesNorClaimsAbsenceBeforeItHasCaughtUp() throws Exception {
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    assertThat(get("shop/db")).isEqualTo("{}");
+    catchUp = CompletableFuture.completedFuture(false);
+    assertThat(put("shop/db", "{'a': 1}")).startsWith("503 ").contains("catching up");
+    assertThat(send("DELETE", "other", "").statusCode()).isEqualTo(503);
+    for (String path : List.of("shop/new", "shop/new?stale", "shop/?recurse&stale", "?keys")) {
+      assertThat(send("GET", path, "").statusCode()).as(path).isEqualTo(503);
+    }
+    assertThat(get("shop/db")).isEqualTo("{}");
+  }
+
+  @Test
+  void aWaitingWriteSeesTheVersionsThatArrive() throws Exception {
+    catchUp = new CompletableFuture<>();
+    FutureTask<String> write = new FutureTask<>(() -> put("shop/db?cas=0", "{'default': 1}"));
+    new Thread(write).start();
+    waits.acquire();
+    store.apply(Update.of(new Key("shop", "db"), 3, JsonObject.EMPTY), "peer web2");
+    catchUp.complete(true);
+    assertThat(write.get()).isEqualTo("false");
   }
 
   @Test

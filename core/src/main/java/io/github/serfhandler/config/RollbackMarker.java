@@ -1,9 +1,5 @@
-package io.github.serfhandler.cluster.rollout;
+package io.github.serfhandler.config;
 
-import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Update;
-import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.json.JsonObject;
 
@@ -32,27 +28,26 @@ public final class RollbackMarker {
    * metadata, because no node has an empty name.
    */
   private static Key key(Key key, Version version) {
-    String subject = ChangeSet.isMultiKey(key) ? version.sha256() : key.name();
+    return key(key, key.name().equals(ConfigStore.CHANGE_SET) ? version.sha256() : key.name());
+  }
+
+  private static Key key(Key key, String subject) {
     return NodeMetadata.key(key.product(), "", subject);
   }
 
   /** Returns the marker to sign and publish when a version is rolled back. */
-  static Update of(Key key, Version version) {
+  public static Update of(Key key, Version version) {
     // The content is only informational.
     JsonObject content = JsonObject.builder().put("ended", key.name()).build();
     return Update.of(key(key, version), version.number(), content);
   }
 
-  /**
-   * Returns the update, renumbered if necessary so that its number exceeds every rolled-back
-   * number.
-   */
-  public static Update above(ConfigStore store, Update update) throws InterruptedException {
-    long last = last(store, update.key(), update.version());
-    return update.version().number() > last ? update : update.withNumber(last + 1);
+  /** Returns the highest rolled-back version number of a single key; -1 if there is none. */
+  static long last(ConfigStore store, Key key) throws InterruptedException {
+    return store.newest(key(key, key.name())).map(Version::number).orElse(-1L);
   }
 
-  /** Returns the highest rolled-back version number of a key; -1 if there is none. */
+  /** Returns the highest rolled-back version number of a key or change set; -1 if there is none. */
   public static long last(ConfigStore store, Key key, Version version) throws InterruptedException {
     return store.newest(key(key, version)).map(Version::number).orElse(-1L);
   }

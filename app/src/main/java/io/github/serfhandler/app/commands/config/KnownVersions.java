@@ -3,7 +3,9 @@ package io.github.serfhandler.app.commands.config;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -12,43 +14,36 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Determines the next version number of a key from the versions that the nodes have. Immutable.
+ * The versions of a key that a command finds on the nodes. Immutable.
  *
  * @param newest the newest version in this node's files or in a response; empty if there is none
- * @param rejected the highest number that a node has rejected or staged; -1 if there is none
+ * @param next chooses the next version number
  * @param isUnknown whether this node lacks the key and no other node responded
  */
-record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isUnknown) {
-  /**
-   * The largest plausible jump in version numbers. It allows for counters and for dates such as
-   * 20261217.
-   */
-  static final long MAX_STEP = 1_000_000_000;
+record KnownVersions(Key key, Optional<Version> newest, NextVersion next, boolean isUnknown) {
+  /** Returns the versions in this node's files. */
+  static KnownVersions of(ConfigStore store, Key key) throws InterruptedException {
+    return new KnownVersions(
+        key, store.newest(key), NextVersion.of(store, key), /* isUnknown= */ false);
+  }
 
   /**
-   * Evaluates the nodes' responses, which are not trusted because any member can claim any version.
-   * With trusted keys, a version must be signed, or be on most nodes because it predates the keys.
+   * Adds the nodes' responses, which are not trusted because any member can claim any version. With
+   * trusted keys, a version must be signed, or be on most nodes because it predates the keys.
    * Without them, it must not be far above this node's version, unless most nodes agree.
    *
-   * @param local the version on this node
    * @param warnings receives a line for each ignored response
    */
-  static NextVersion of(
-      Key key,
-      Optional<Version> local,
-      ProductNodes.Answers answers,
-      Trust trust,
-      Consumer<String> warnings) {
-    Optional<Version> newest = local;
+  KnownVersions with(ProductNodes.Answers answers, Trust trust, Consumer<String> warnings) {
+    Optional<Version> newest = this.newest;
     long rejected = -1;
-    long plausible = local.map(Version::number).orElse(0L) + MAX_STEP;
+    long plausible = newest.map(Version::number).orElse(0L) + NextVersion.MAX_STEP;
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
       KeyStatus status = answer.getValue().key().orElse(null);
       if (status == null) {
         continue;
       }
-      // Include staged versions: a lower number would lose against a rolling update in progress.
-      long number = Math.max(status.rejected().orElse(-1L), status.trying());
+      long number = status.rejected().orElse(-1L);
       if (number < Version.MAX_NUMBER
           && !trust.requiresSignature()
           && isPlausible(number, plausible, answers)) {
@@ -77,7 +72,12 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     }
     boolean asked = !answers.silent().isEmpty() || !answers.errors().isEmpty();
     boolean isUnknown = newest.isEmpty() && answers.statuses().isEmpty() && asked;
-    return new NextVersion(key, newest, rejected, isUnknown);
+    NextVersion all = next.above(newest.map(Version::number).orElse(-1L)).above(rejected);
+    for (ConfigStatus status : answers.statuses().values()) {
+      KeyStatus reported = status.key().orElse(KeyStatus.NONE);
+      all = all.withStaged(reported.trying()).withStaged(reported.takenBack().orElse(-1L));
+    }
+    return new KnownVersions(key, newest, all, isUnknown);
   }
 
   /**
@@ -98,20 +98,19 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     for (ConfigStatus status : answers.statuses().values()) {
       long claimed = status.key().flatMap(KeyStatus::version).map(Version::number).orElse(-1L);
       long rejected = status.key().flatMap(KeyStatus::rejected).orElse(-1L);
-      long trying = status.key().map(KeyStatus::trying).orElse(-1L);
-      agreeing += Math.max(Math.max(claimed, rejected), trying) >= number ? 1 : 0;
+      agreeing += Math.max(claimed, rejected) >= number ? 1 : 0;
     }
     return number <= plausible || 2 * agreeing > answers.statuses().size();
   }
 
-  /** Returns the next version number. Fails if the newest version is unknown. */
-  long number() {
+  /** Returns {@link #next}, but fails if the newest version is unknown. */
+  NextVersion requireNext() {
     if (isUnknown) {
       throw new FailedException(
           "cannot determine the next version of %s: no node of %s responds, and this node does not have the key; start serf-handler on a node of the product, or specify --version"
               .formatted(key, key.product()));
     }
-    return Math.max(rejected, newest.map(Version::number).orElse(0L)) + 1;
+    return next;
   }
 
   /**
