@@ -3,6 +3,7 @@ package io.github.serfhandler.config;
 import io.github.serfhandler.config.KeyHistoryFile.BrokenException;
 import io.github.serfhandler.config.KeyHistoryFile.NewerFormatException;
 import io.github.serfhandler.config.TombstoneArchive.Deletion;
+import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
@@ -718,15 +719,16 @@ public final class ConfigStore {
     }
   }
 
-  boolean keepsNoHistory() {
-    return history == 0;
+  /** Returns how many earlier versions a key keeps. A deleted internal key needs none. */
+  int keptVersions(Key key) {
+    return NodeMetadata.isKey(key.name()) && Files.notExists(files.file(key)) ? 0 : history;
   }
 
   /** Drops the versions of a key that exceed the length of the history. */
   void trim(Key key) throws InterruptedException {
     try {
       Optional<KeyHistoryFile> record = files.readRecord(key);
-      if (record.isEmpty() || record.get().entries().size() <= history + 1) {
+      if (record.isEmpty() || record.get().entries().size() <= keptVersions(key) + 1) {
         return;
       }
     } catch (BrokenException | StoreException e) {
@@ -737,7 +739,7 @@ public final class ConfigStore {
       files.check(key);
       StoredKey stored = read(key);
       if (complete(key, stored).newest().isPresent()) {
-        files.writeRecord(key, stored.record().orElseThrow().trimmed(history));
+        files.writeRecord(key, stored.record().orElseThrow().trimmed(keptVersions(key)));
         files.sync();
       }
     } finally {

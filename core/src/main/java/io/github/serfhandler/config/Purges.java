@@ -84,7 +84,7 @@ public final class Purges {
         subject = marker.get().key();
         erase(marker.get(), /* isRecheck= */ failures.containsKey(subject));
       }
-      if (store.keepsNoHistory() || failures.containsKey(subject)) {
+      if (store.keptVersions(subject) == 0 || failures.containsKey(subject)) {
         store.trim(subject);
       }
       failures.remove(key);

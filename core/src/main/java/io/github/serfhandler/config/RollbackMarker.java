@@ -22,10 +22,10 @@ public final class RollbackMarker {
   private RollbackMarker() {}
 
   /**
-   * Returns the key under which the marker for a key is stored. A multi-key change set has a marker
-   * per content hash, because its number says nothing about other keys. Earlier releases treat the
-   * key as instance metadata, which rules and key listings ignore. It cannot collide with real
-   * metadata, because no node has an empty name.
+   * Returns the key under which the marker for a key is stored. A change set is marked under its
+   * first key; the marker per content hash, which earlier releases publish, is still read. Earlier
+   * releases treat the key as instance metadata, which rules and key listings ignore. It cannot
+   * collide with real metadata, because no node has an empty name.
    */
   private static Key key(Key key, Version version) {
     return key(key, key.name().equals(ConfigStore.CHANGE_SET) ? version.sha256() : key.name());

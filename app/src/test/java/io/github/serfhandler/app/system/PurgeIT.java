@@ -12,6 +12,7 @@ import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -108,13 +109,19 @@ class PurgeIT {
       cluster.config(a, "set p db --wait password=" + password).assertDone();
     }
 
+    String hash = JsonObject.builder().put("password", SECRET).build().sha256().substring(0, 12);
+    Key verdict = NodeMetadata.key("p", "", "db\nfailed 1");
+    ConfigCluster.publish(
+        a, Update.of(verdict, 1, JsonObject.builder().put("failed", hash).build()));
+    Waiting.until(
+        "the verdict", () -> assertThat(cluster.conf(a).file(verdict + ".json")).exists());
+
     Run partial = cluster.config(a, "delete p db --purge --version=1");
     assertThat(partial.status()).isEqualTo(1);
     assertThat(partial.err()).contains("version 3 has the same value");
 
     cluster.config(a, "delete p db --purge --version=3").assertDone();
     assertThat(copies()).isEmpty();
-    String hash = JsonObject.builder().put("password", SECRET).build().sha256().substring(0, 12);
     PackagedProgram grep = programs.shell(temp, "grep -rlasF -D skip " + hash + " .");
     assertThat(grep.status()).isBetween(1, 2);
     assertThat(grep.out()).isEmpty();

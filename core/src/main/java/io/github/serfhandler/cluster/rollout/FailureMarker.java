@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.rollout;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
@@ -15,6 +16,7 @@ import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Sha256;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -29,7 +31,7 @@ import java.util.Optional;
  *
  * @param number the version number with which the values failed
  */
-record FailureMarker(long number, String reason) {
+public record FailureMarker(long number, String reason) {
   /** Keeps a signed marker within the size of a query. */
   private static final int MAX_REASON = 300;
 
@@ -48,6 +50,25 @@ record FailureMarker(long number, String reason) {
       return Optional
           .empty(); // Any member can publish under this key. The next verdict replaces it.
     }
+  }
+
+  /** Returns the deletions of a product's verdicts, whose hashes would confirm a guessed value. */
+  public static List<Update> deletions(ConfigStore store, String product)
+      throws InterruptedException {
+    List<Update> deletions = new ArrayList<>();
+    for (String name : store.names(product)) {
+      Key key = new Key(product, name);
+      if (NodeMetadata.isKey(name)
+          && store
+              .file(key)
+              .update()
+              .flatMap(Update::content)
+              .flatMap(content -> content.member("failed"))
+              .isPresent()) {
+        deletions.add(Update.ofDeletion(key, NextVersion.of(store, key).number()));
+      }
+    }
+    return deletions;
   }
 
   /** Returns the update that replaces the previous verdict on these keys. */

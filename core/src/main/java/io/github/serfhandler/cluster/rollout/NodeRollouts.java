@@ -422,6 +422,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
           State.OTHER, position, "another publisher has published a version in the meantime");
     }
     long ended = RollbackMarker.last(replica.store(), query.key(), query.version());
+    for (BatchQuery part : parts) {
+      ended = Math.max(ended, RollbackMarker.last(replica.store(), part.key(), part.version()));
+    }
     Map<String, BatchResponse> answers = new TreeMap<>();
     List<Key> unstaged = new ArrayList<>();
     for (BatchQuery part : parts) {
@@ -485,8 +488,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       BatchQuery query, String position, Set<Key> together, long ended)
       throws InterruptedException {
     KeyRollout known = rollout(query.key());
-    known.participant.ended(
-        Math.max(ended, RollbackMarker.last(replica.store(), query.key(), query.version())));
+    known.participant.ended(ended);
     Version published = published(query.key());
     boolean isKnown = known.participant.isStaged() || known.participant.hasFailed(query.version());
     String other = isKnown ? "" : other(query, together);

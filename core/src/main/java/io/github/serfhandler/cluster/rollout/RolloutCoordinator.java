@@ -515,7 +515,11 @@ public final class RolloutCoordinator {
    * RollbackMarker}.
    */
   public void publishEnd() {
-    Update end = RollbackMarker.of(update.key(), update.version());
+    Key first =
+        ChangeSet.isMultiKey(update.key()) && !update.isDeletion()
+            ? ChangeSet.ofMultiKey(update).updates().get(0).key()
+            : update.key();
+    Update end = RollbackMarker.of(first, update.version());
     options.signer().ifPresent(signer -> host.publish(signer.sign(end)));
   }
 

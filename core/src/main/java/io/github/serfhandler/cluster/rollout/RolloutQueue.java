@@ -9,7 +9,6 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
-import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -357,10 +356,9 @@ public final class RolloutQueue implements AutoCloseable {
     }
     Optional<FailureMarker> verdict = FailureMarker.find(replica, changeSet(free));
     isMarked = verdict.isPresent();
-    Update set = changeSet(free).asUpdate(0);
-    version = version.above(RollbackMarker.last(replica.store(), set.key(), set.version()));
     Update update =
-        set.withNumber(verdict.map(FailureMarker::number).orElse(version.rollingNumber()));
+        changeSet(free)
+            .asUpdate(verdict.map(FailureMarker::number).orElse(version.rollingNumber()));
     RolloutCoordinator coordinator =
         RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst);
     coordinator.follow(base);

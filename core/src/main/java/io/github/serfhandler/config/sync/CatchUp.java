@@ -34,8 +34,11 @@ final class CatchUp {
   /** The number of nodes that are asked at a time. */
   static final int COMPARED_NODES = 3;
 
-  /** How long to wait for further nodes, and for gossip from those that cannot be asked. */
-  static final Duration GRACE = Duration.ofSeconds(3);
+  /**
+   * How long to wait for a rejoin, for further nodes, and for gossip from those that cannot be
+   * asked.
+   */
+  static final Duration GRACE = Duration.ofSeconds(4);
 
   /** How long to wait for a daemon without any progress. It exceeds the timeout of one pull. */
   static final Duration PATIENCE = Duration.ofSeconds(12);

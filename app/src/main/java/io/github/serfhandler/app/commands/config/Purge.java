@@ -20,6 +20,7 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.ProgressWait;
+import io.github.serfhandler.cluster.rollout.FailureMarker;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
@@ -129,6 +130,9 @@ final class Purge {
             .with(Authorship.UNKNOWN.at(Instant.now().getEpochSecond()));
     if (number >= last) {
       Publisher.Message unused = cluster.send(cluster.sign(deletion.withNumber(number), answers));
+    }
+    for (Update verdict : FailureMarker.deletions(invocation.configStore(), key.product())) {
+      Publisher.Message unused = cluster.send(cluster.sign(verdict, answers));
     }
     // Serf replays events but not queries, so a node to which it replays a value needs this event.
     Publisher.Message unused = cluster.send(marker);

@@ -124,6 +124,11 @@ final class KeyIndexes {
     return save(table.with(pairs, names));
   }
 
+  /** Makes the next update discard the journal, which has hashes of earlier values. */
+  void discardJournal() {
+    hasRows = false;
+  }
+
   /** Returns whether the last update was saved. */
   boolean isSaved() {
     return hasRows && file.isWritten();

@@ -6,6 +6,7 @@ import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.kv.KvMapping;
 import io.github.serfhandler.config.kv.PlainPair;
@@ -521,6 +522,11 @@ public final class KeyView implements AutoCloseable {
     return state.shown().isPresent() ? !state.shown().get().deleted() : store.hasRecord(key);
   }
 
+  private boolean isPurged(Key key) {
+    return PurgeMarker.isKey(key)
+        || index.keys(key.product()).containsKey(PurgeMarker.keyFor(key).name());
+  }
+
   private void updatePairs(Batch batch) throws InterruptedException {
     List<Pair> found = new ArrayList<>(batch.pairs.values());
     Map<String, Pair> all = new HashMap<>();
@@ -543,6 +549,9 @@ public final class KeyView implements AutoCloseable {
     }
     all.putAll(configuration);
     configuration.forEach((name, pair) -> all.putIfAbsent(PREFIX + name, pair));
+    if (pending.stream().anyMatch(this::isPurged)) {
+      indexes.discardJournal();
+    }
     KeyTable before = table;
     // The first update also deletes the saved names whose keys are gone.
     table = isLoaded ? indexes.update(all, batch.names) : indexes.update(all);

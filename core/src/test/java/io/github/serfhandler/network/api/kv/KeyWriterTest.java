@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -48,6 +49,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -169,6 +171,25 @@ class KeyWriterTest {
       assertThat(send("GET", path, "").statusCode()).as(path).isEqualTo(503);
     }
     assertThat(get("shop/db")).isEqualTo("{}");
+  }
+
+  @Test
+  void aPurgeDiscardsTheSavedHashesOfEarlierValues() throws Exception {
+    store.applyAll(
+        IntStream.range(0, 300)
+            .mapToObj(i -> Update.of(new Key("shop", "k" + i), 1, JsonObject.EMPTY))
+            .toList(),
+        "event");
+    assertThat(get("shop/k299")).isEqualTo("{}");
+    assertThat(put("shop/db", "{'password': 'leaked'}")).isEqualTo("true");
+    assertThat(get("shop/db")).contains("leaked");
+    Path journal = folder.resolve(".serf-handler/key-table.journal");
+    assertThat(journal).content().contains("shop/db");
+
+    store.apply(new PurgeMarker(new Key("shop", "db"), 1).asUpdate(1), "event");
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    assertThat(get("shop/db")).isEqualTo("{}");
+    assertThat(journal).doesNotExist();
   }
 
   @Test
