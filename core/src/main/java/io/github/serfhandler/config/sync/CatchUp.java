@@ -73,11 +73,13 @@ final class CatchUp {
 
     boolean hasAsked;
     boolean isAwaited;
+    long heardAt;
     long advancedAt;
     long nextRound;
 
     Progress(long began) {
       this.began = began;
+      this.heardAt = began;
       this.nextRound = began;
     }
 
@@ -174,14 +176,15 @@ final class CatchUp {
     Progress progress = products.get(product);
     if (progress != null && !progress.done.isDone()) {
       progress.results.merge(node, hasAll, Boolean::logicalOr);
+      progress.heardAt = nanoTime.getAsLong();
     }
   }
 
-  /** Records that a version of a product has arrived. */
+  /** Records that a version of a product has arrived, which is progress while nodes respond. */
   synchronized void advanced(String product) {
     Progress progress = products.get(product);
     if (progress != null) {
-      progress.advancedAt = nanoTime.getAsLong();
+      progress.advancedAt = Math.max(progress.advancedAt, progress.heardAt);
     }
   }
 

@@ -204,7 +204,7 @@ public final class PeerFetcher implements AutoCloseable {
   /**
    * Pulls from a node that may be down or lack the product, unless enough such pulls are under way.
    *
-   * @param hasAll receives false when the node responds, and true when all its versions are here
+   * @param hasAll receives false for each page of keys, and true when all its versions are here
    */
   void compare(String product, String node, Consumer<Boolean> hasAll) {
     String name = product + " compared with " + node;
@@ -387,8 +387,9 @@ public final class PeerFetcher implements AutoCloseable {
     int fetched = 0;
     int compared = 0;
     List<RemoteKey> page = client.keys(address, product, "");
-    hasAll.accept(false);
+
     while (!page.isEmpty() && compared < MAX_KEYS && System.nanoTime() - start < PULL_NANOS) {
+      hasAll.accept(false);
       compared += page.size();
       fetched += fetchNewer(product, page, peer);
       page = client.keys(address, product, page.get(page.size() - 1).name());

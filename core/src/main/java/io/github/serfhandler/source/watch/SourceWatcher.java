@@ -143,6 +143,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** The files of the last listing that yield no key. */
   private volatile IgnoredFiles ignored = new IgnoredFiles();
 
+  /** The duration of the previous listing, in nanoseconds. */
+  private long lastListing;
+
   /** Whether a watch on the source is active. */
   private volatile boolean isWatching;
 
@@ -240,7 +243,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       isWatching = false;
     }
     long watched = nanoTime.getAsLong() - end;
-    Duration rest = Duration.ofNanos((end - begin) * LISTING_SHARE - watched);
+    // A single listing may only have waited, for other nodes or for git.
+    Duration rest = Duration.ofNanos(Math.min(lastListing, end - begin) * LISTING_SHARE - watched);
+    lastListing = end - begin;
     boolean isLong = feed.changed == 0 && rest.compareTo(source.interval()) > 0;
     return isLong ? rest : source.interval();
   }

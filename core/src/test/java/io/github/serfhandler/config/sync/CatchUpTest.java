@@ -132,7 +132,8 @@ class CatchUpTest implements CatchUp.Cluster {
   void reportsThatItHasGivenUpOnASilentDaemon() {
     members("a");
     assertThat(mayWriteAfter(CatchUp.GRACE)).isFalse();
-    assertThat(mayWriteAfter(CatchUp.PATIENCE)).isTrue();
+    catchUp.advanced("shop"); // The writes of other nodes do not prolong the wait.
+    assertThat(mayWriteAfter(CatchUp.PATIENCE.minus(CatchUp.GRACE))).isTrue();
     assertThat(log.lines()).singleElement().asString().contains("configuration of shop on a");
   }
 
@@ -142,6 +143,7 @@ class CatchUpTest implements CatchUp.Cluster {
     catchUp.compared("shop", "a", true);
     catchUp.compared("shop", "b", false);
     while (!mayWriteAfter(Duration.ofSeconds(10))) {
+      catchUp.compared("shop", "b", false);
       catchUp.advanced("shop");
     }
     assertThat(Duration.ofNanos(now)).isEqualTo(CatchUp.LIMIT);

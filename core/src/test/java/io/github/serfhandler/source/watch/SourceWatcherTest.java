@@ -793,6 +793,7 @@ class SourceWatcherTest {
   void pausesAfterALongListingUnlessItWatchedLonger() throws Exception {
     try (WatchingNode node = node()) {
       store.duringList = () -> node.advance(Duration.ofSeconds(2));
+      assertThat(node.follower.listAndWatch()).as("only one").isEqualTo(store.interval());
       assertThat(node.follower.listAndWatch()).isEqualTo(Duration.ofSeconds(20));
       store.duringWatch = () -> node.advance(Duration.ofMinutes(1));
       assertThat(node.follower.listAndWatch()).isEqualTo(store.interval());

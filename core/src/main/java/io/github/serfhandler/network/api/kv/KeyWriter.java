@@ -212,7 +212,15 @@ final class KeyWriter implements AutoCloseable {
     return newest ->
         item.isPresent()
             && item.get().modified() == KeyIndexes.fromClient(cas.getAsLong())
-            && newest.equals(item.get().pair().version());
+            && (newest.equals(item.get().pair().version()) || isStaged(item.get().pair()));
+  }
+
+  private boolean isStaged(KeyTable.Pair pair) {
+    return keys.index()
+        .store()
+        .staged(pair.key())
+        .filter(one -> !one.isReturned() && pair.version().equals(Optional.of(one.version())))
+        .isPresent();
   }
 
   private static boolean isAbsent(Optional<Version> newest) {

@@ -9,6 +9,7 @@ import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.kv.PlainPair;
@@ -190,6 +191,17 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{}")).isEqualTo("true");
     assertThat(get("shop/db")).isEqualTo("{}");
     assertThat(journal).doesNotExist();
+  }
+
+  @Test
+  void aConditionalWriteCanRepairAStagedValue() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    Update staged = Update.of(new Key("shop", "db"), 2, JsonObject.EMPTY);
+    store.stage(staged, new StagedVersion(staged.version(), 1, "0", "web1"));
+    view.written(staged.key());
+    long index = modifyIndex("shop/db");
+    assertThat(put("shop/db?cas=" + index, "{'a': 3}")).isEqualTo("true");
+    assertThat(put("shop/db?cas=" + index, "{'a': 4}")).isEqualTo("false");
   }
 
   @Test
