@@ -207,6 +207,21 @@ final class CheckScheduler {
     }
   }
 
+  /**
+   * Gives the selected TTL checks the initial status from their definitions, if they have no
+   * status. A check has none after a reboot, or after a crash between saving its definition and its
+   * state.
+   */
+  void applyInitialStatus(Registration service, Predicate<CheckSpec> isSelected) {
+    for (CheckTracker check : service.checks.all()) {
+      boolean isLost =
+          check.status() == HealthStatus.PENDING && check.spec.first() != HealthStatus.PENDING;
+      if (isLost && check.isTtl() && isSelected.test(check.spec)) {
+        check.adopt(CheckResult.of(check.spec.first(), ""), clock.instant(), nanoTime.getAsLong());
+      }
+    }
+  }
+
   /** Requests a run of the checks of an instance; see {@link CheckTracker#request}. */
   void request(ServiceRegistration instance) {
     long now = nanoTime.getAsLong();

@@ -547,6 +547,12 @@ public final class LocalServices {
       // A command runs no checks, so it could never correct a stale result.
       announcer.adoptAll(registrations.checks.isMonitored() ? last : SavedStates.NONE);
     }
+    if (isFirst && registrations.checks.isMonitored()) {
+      // Unlike a service's check, a node check without a status keeps nothing out of rotation.
+      registrations
+          .nodes()
+          .forEach(node -> registrations.checks.applyInitialStatus(node, any -> true));
+    }
     last = SavedStates.NONE;
   }
 

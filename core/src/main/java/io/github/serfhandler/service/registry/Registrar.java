@@ -76,6 +76,10 @@ public final class Registrar {
    * @throws NotAllowedException if the service would replace one of another user
    */
   public void register(LocalService service, Owner by) {
+    register(service, by, check -> !check.options().separate());
+  }
+
+  private void register(LocalService service, Owner by, Predicate<CheckSpec> isInRequest) {
     synchronized (services) {
       registrations.requireMayRegister(service, by);
       registrations.requireChangeable(service.id(), "change");
@@ -102,6 +106,7 @@ public final class Registrar {
       if (!isLeftOver) {
         announcer.adopt(added);
       }
+      registrations.checks.applyInitialStatus(added, isInRequest);
       if (tags.isShadowed(added) && !service.checks().isEmpty()) {
         LOG.log(
             Level.WARNING,
@@ -438,7 +443,7 @@ public final class Registrar {
       List<CheckSpec> specs = new ArrayList<>(changed.checks());
       specs.removeIf(spec -> spec.id().equals(check.id()));
       specs.add(check.asSeparate());
-      register(changed.with(specs), found == null ? by : found.owner());
+      register(changed.with(specs), found == null ? by : found.owner(), check.asSeparate()::equals);
     }
   }
 
@@ -457,7 +462,7 @@ public final class Registrar {
         if (one.service.isNode() && specs.isEmpty()) {
           boolean unused = deregister(one.id());
         } else {
-          register(one.service.with(specs), one.owner());
+          register(one.service.with(specs), one.owner(), any -> false);
         }
       }
       registrations.requireSaved();

@@ -120,6 +120,50 @@ class SavedReportsTest {
     assertThat(services.checks()).extracting(CheckState::status).containsExactly(WARNING, PASSING);
   }
 
+  private static LocalService startingAs(HealthStatus status) {
+    String body =
+        "{\"Name\":\"web\",\"Check\":{\"CheckID\":\"a\",\"TTL\":\"30s\",\"Status\":\"%s\"}}";
+    return RegistrationBody.of(body.formatted(status.word()).getBytes(UTF_8)).service("", null);
+  }
+
+  /** Restarts as after a kill between saving a registration and saving its state. */
+  private void restartWithoutState() throws IOException {
+    services.save();
+    Files.delete(files().get(0));
+    restart();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PASSING", "WARNING", "CRITICAL"})
+  void aNodeCheckWithoutSavedStateHasItsInitialStatus(HealthStatus initial) throws IOException {
+    services.registrar().register(web(80));
+    services.registrar().addCheck("", startingAs(initial).checks().get(0), Owner.TRUSTED);
+    restartWithoutState();
+    assertThat(status()).isEqualTo(initial);
+    assertThat(services.next(tags).inRotation().isEmpty()).isEqualTo(initial == CRITICAL);
+  }
+
+  @Test
+  void theInitialStatusNeverReplacesAReport() {
+    CheckSpec check = startingAs(PASSING).checks().get(0);
+    services.registrar().addCheck("", check, Owner.TRUSTED);
+    report(CRITICAL, "");
+    restart();
+    services.registrar().addCheck("", check, Owner.TRUSTED);
+    assertThat(status()).isEqualTo(CRITICAL);
+  }
+
+  @Test
+  void aServiceWithoutSavedStateGetsItsInitialStatusOnlyWhenItRegistersAgain() throws IOException {
+    services.registrar().register(startingAs(PASSING));
+    restartWithoutState();
+    services.registrar().addCheck("web", ttl("other", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(services.registrar().removeCheck("other", Owner.TRUSTED)).isTrue();
+    assertThat(status()).isEqualTo(PENDING);
+    services.registrar().register(startingAs(PASSING));
+    assertThat(status()).isEqualTo(PASSING);
+  }
+
   @Test
   void aCheckWithoutAReportKeepsItsMeaning() {
     services.registrar().register(web(80, CHECK));
