@@ -42,8 +42,7 @@ public final class DamagedFiles {
     try {
       byte[] bytes = store.read(file, StateFile.MAX_BYTES).orElse(new byte[0]);
       boolean isIncomplete = bytes.length == 0 || bytes[0] == 0 || bytes[bytes.length - 1] != '\n';
-      long boot = System.currentTimeMillis() - System.nanoTime() / 1_000_000; // True on Linux.
-      if (isIncomplete && name.matches(UNSYNCED) && file.toFile().lastModified() < boot) {
+      if (isIncomplete && name.matches(UNSYNCED) && isOfEarlierBoot(file)) {
         return;
       }
       Path copy = folder.resolve("%s.%08x".formatted(flat, Arrays.hashCode(bytes)));
@@ -63,6 +62,21 @@ public final class DamagedFiles {
       String message = text + ": " + e.getMessage();
       LOG.log(Level.WARNING, Incident.loss(ProblemCode.STATE_FILE_DAMAGED, text, message));
     }
+  }
+
+  /**
+   * A container shares the kernel's uptime, so it boots when its first process starts. A machine
+   * without a hardware clock can boot with a time that precedes its last writes.
+   */
+  private static boolean isOfEarlierBoot(Path file) {
+    long modified = file.toFile().lastModified();
+    long now = System.currentTimeMillis();
+    long boot =
+        ProcessHandle.of(1)
+            .flatMap(init -> init.info().startInstant())
+            .map(start -> start.plusSeconds(1).toEpochMilli()) // Linux rounds it down.
+            .orElse(now - System.nanoTime() / 1_000_000); // The uptime on Linux.
+    return modified < boot || modified > now;
   }
 
   private static Stream<File> copies(Path folder) {

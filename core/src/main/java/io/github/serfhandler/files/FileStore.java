@@ -113,6 +113,13 @@ public final class FileStore {
     }
   }
 
+  /** Makes the creation or deletion of a file durable. A failure causes only a warning. */
+  void syncEntry(Path file) throws IOException {
+    WriteBatch batch = batch();
+    batch.unsynced.add(SafePath.parent(file.toAbsolutePath()));
+    batch.sync();
+  }
+
   void syncDirectory(Path directory) throws IOException {
     try {
       directories.sync(directory);

@@ -221,6 +221,8 @@ public final class Originals {
   private boolean append(String text) {
     try (FileChannel out = Directories.open(list, "rw-r--r--", Set.of(StandardOpenOption.APPEND))) {
       int unused = out.write(ByteBuffer.wrap(text.getBytes(UTF_8)));
+      out.force(true);
+      store.syncEntry(list);
       return true;
     } catch (IOException e) {
       store.warnOnce(list, "cannot be written: " + e.getMessage());

@@ -45,7 +45,9 @@ public final class OverwriteJournal {
   }
 
   void end() throws IOException {
-    boolean unused = Directories.with(file, Files::deleteIfExists);
+    if (Directories.with(file, Files::deleteIfExists)) {
+      store.syncEntry(file); // A journal that reappears would undo the completed overwrite.
+    }
   }
 
   /** Restores the old content after an interrupted overwrite, unless the file was edited since. */

@@ -207,11 +207,13 @@ public final class StateFile {
     return FileFingerprint.of(file);
   }
 
-  /** Deletes the file, if it exists. */
+  /** Deletes the file, if it exists. The deletion is durable unless the last write was not. */
   public void remove() {
     DiskAccess.check(file);
     try {
-      Files.deleteIfExists(file);
+      if (Files.deleteIfExists(file) && isSynced) {
+        store.syncEntry(file);
+      }
       latest = "";
       last = "";
     } catch (IOException e) {

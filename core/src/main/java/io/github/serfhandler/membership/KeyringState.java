@@ -40,7 +40,9 @@ public record KeyringState(Storage storage, long modified, long position, long k
     return new KeyringState(storage, 0, -1, 0);
   }
 
-  /** Reads a keyring file, and looks for the key with a {@link #fingerprint}. */
+  /**
+   * Reads a keyring file, flushes it to disk, and looks for the key with a {@link #fingerprint}.
+   */
   public static KeyringState read(Path path, String fingerprint) {
     File file = path.toFile();
     if (file.getTotalSpace() > 0 && file.getUsableSpace() < MIN_FREE_BYTES) {
@@ -49,6 +51,7 @@ public record KeyringState(Storage storage, long modified, long position, long k
     try {
       List<String> keys =
           KeyringFile.open(path).current().keys().stream().map(KeyringState::fingerprint).toList();
+      KeyringFile.flush(path);
       return new KeyringState(
           Storage.FILE, file.lastModified(), keys.indexOf(fingerprint), keys.size());
     } catch (IOException e) {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,11 +92,12 @@ class StateFileTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"checks.json, 0", "nodes.json, 1"})
+  @CsvSource({"checks.json, 1970, 0", "checks.json, 2200, 0", "nodes.json, 1970, 1"})
   void aMachineCrashExplainsOnlyAnEmptyFileThatWasNotSynced(
-      String name, int problems, @TempDir Path folder) throws IOException {
+      String name, int year, int problems, @TempDir Path folder) throws IOException {
     Path path = Files.createDirectory(folder.resolve(StateFile.FOLDER)).resolve(name);
-    Files.setLastModifiedTime(Files.createFile(path), FileTime.fromMillis(0));
+    Files.setLastModifiedTime(
+        Files.createFile(path), FileTime.from(Instant.parse(year + "-01-01T00:00:00Z")));
     assertThat(open(folder, name).read("", JsonValue::compact)).isEmpty();
     assertThat(DamagedFiles.problems(folder)).hasSize(problems);
   }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The machine that a setup command configures: its file system and its programs. Immutable. {@link
@@ -169,6 +170,32 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
   void systemctl(String... arguments) throws InterruptedException {
     List<String> argv = new ArrayList<>(List.of(serviceManager()));
     argv.addAll(List.of(arguments));
+    run(argv);
+  }
+
+  /**
+   * Syncs the file systems that a node needs at boot. Syncing single files would miss what other
+   * programs have written, such as systemd's links, the user account and an unpacked release. A
+   * container has none of these, and syncs only its directories, because it must not wait for the
+   * host's data at every start.
+   */
+  void sync() throws InterruptedException {
+    List<String> argv = new ArrayList<>(isContainer() ? List.of("sync") : List.of("sync", "-f"));
+    Stream<String> own =
+        Stream.of(
+            "/etc/serf-handler",
+            NodeFiles.SERF_DIRECTORY,
+            NodeFiles.SETTINGS + ".d",
+            NodeFiles.CONF_DIR);
+    Stream<String> system = Stream.of("/etc", "/usr", IncludedSerf.HOME.toString());
+    (isContainer() ? own : Stream.concat(system, own))
+        .map(this::path)
+        .filter(Files::isReadable)
+        .forEach(directory -> argv.add(directory.toString()));
+    run(argv);
+  }
+
+  private void run(List<String> argv) throws InterruptedException {
     ProgramResult result = programs.run(argv);
     if (!result.succeeded()) {
       String output =

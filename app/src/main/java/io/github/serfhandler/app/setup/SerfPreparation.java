@@ -29,6 +29,8 @@ import java.util.stream.Stream;
  * configuration by hand, that address is kept too.
  */
 public final class SerfPreparation {
+  static final String TRANSACTION = "prepare-serf";
+
   private static final Pattern BIND = Pattern.compile("\\[?(.*?)]?:" + NodeFiles.SERF_PORT);
 
   private static final Pattern GROUP = Pattern.compile("(?m)^#?SupplementaryGroups=(\\d+)$");
@@ -100,7 +102,7 @@ public final class SerfPreparation {
       boolean unused =
           Transaction.run(
               machine,
-              "prepare-serf",
+              TRANSACTION,
               /* isDryRun= */ false,
               output,
               transaction -> transaction.write(file));

@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each method first compares the machine with the wanted state, so a command that runs twice
  * changes nothing the second time. Each change is printed; a dry run only prints. If the command
- * fails, all files and units return to their earlier state.
+ * fails, all files and units return to their earlier state. Either result is on disk when the
+ * command ends.
  *
  * <p>If the process is killed, a marker file stays behind. The next run of the same command then
  * treats every file as changed, and so restarts the units that may not have read their files yet.
@@ -71,6 +72,9 @@ public final class Transaction {
   private final Path marker;
   private final boolean wasInterrupted;
 
+  /** Makes the changes durable. */
+  private final Step sync;
+
   /** The steps that restore the files, the latest change first. */
   private final Deque<Step> undo = new ArrayDeque<>();
 
@@ -88,6 +92,8 @@ public final class Transaction {
     this.marker = machine.stateDirectory().resolve(name + ".incomplete");
     this.wasInterrupted = Files.exists(marker);
     this.needsDaemonReload = wasInterrupted;
+    // Serf's start must not wait for the data of other programs, and replace() syncs its files.
+    this.sync = name.equals(SerfPreparation.TRANSACTION) ? () -> {} : machine::sync;
   }
 
   /**
@@ -141,6 +147,14 @@ public final class Transaction {
     }
     if (!isDryRun) {
       Files.deleteIfExists(marker);
+      try {
+        sync.run();
+      } catch (FailedException e) {
+        throw new FailedException(
+            e.getMessage()
+                + "; the changes apply, but a power failure could undo them. Check the disk, and run this command again",
+            e);
+      }
     }
   }
 
@@ -347,6 +361,7 @@ public final class Transaction {
             steps.add(() -> machine.systemctl("reload-or-restart", unit));
           }
         });
+    steps.add(sync);
     List<String> failures = new ArrayList<>();
     for (Step step : steps) {
       try {

@@ -33,7 +33,7 @@ class TransactionTest {
   @TempDir Path root;
 
   private ProgramResult systemctl(List<String> argv) {
-    String verb = argv.get(1);
+    String verb = argv.get(argv.contains("sync") ? 0 : 1);
     switch (verb) {
       case "start", "restart", "reload-or-restart" -> states.add("active");
       case "stop" -> states.remove("active");
@@ -71,10 +71,23 @@ class TransactionTest {
   @Test
   void changesNothingTheSecondTime() throws Exception {
     assertThat(run(false, TransactionTest::install)).isTrue();
-    assertThat(calls).containsExactly("daemon-reload", "start", "enable");
+    assertThat(calls).containsExactly("daemon-reload", "start", "enable", "sync");
     assertThat(mode(KEY.path())).isEqualTo("rw-------");
     assertThat(run(false, TransactionTest::install)).isFalse();
-    assertThat(calls).isEmpty();
+    assertThat(calls).containsExactly("sync");
+  }
+
+  @Test
+  void reportsAFailedSyncAndKeepsTheChanges() throws Exception {
+    Machine failing =
+        new Machine(
+            root, /* isRoot= */ true, argv -> Machine.local().programs().run(List.of("false")));
+    assertThatThrownBy(
+            () ->
+                Transaction.run(failing, "test", false, output::add, changes -> changes.write(KEY)))
+        .hasMessageContainingAll(
+            "sync -f " + root.resolve("etc"), "a power failure could undo them");
+    assertThat(failing.read(KEY.path())).contains(KEY.content());
   }
 
   @Test
@@ -83,9 +96,9 @@ class TransactionTest {
     run(true, transaction -> transaction.stop("a"));
     assertThat(calls).isEmpty();
     run(false, transaction -> transaction.stop("a"));
-    assertThat(calls).containsExactly("stop", "reset-failed");
+    assertThat(calls).containsExactly("stop", "reset-failed", "sync");
     assertThat(run(false, transaction -> transaction.stop("a"))).isFalse();
-    assertThat(calls).as("a unit that had failed before").containsExactly("reset-failed");
+    assertThat(calls).as("a unit that had failed before").containsExactly("reset-failed", "sync");
   }
 
   @Test
@@ -114,7 +127,7 @@ class TransactionTest {
     assertThat(mode(UNIT.path())).isEqualTo("rw-------");
     assertThat(root.resolve("etc/a")).doesNotExist();
     assertThat(states).isEmpty();
-    assertThat(calls).endsWith("daemon-reload");
+    assertThat(calls).endsWith("daemon-reload", "sync");
   }
 
   @Test
@@ -131,7 +144,7 @@ class TransactionTest {
                     }))
         .isInstanceOf(InterruptedException.class);
     assertThat(run(false, TransactionTest::install)).isTrue();
-    assertThat(calls).containsExactly("daemon-reload", "restart");
+    assertThat(calls).containsExactly("daemon-reload", "restart", "sync");
     assertThat(run(false, TransactionTest::install)).isFalse();
   }
 

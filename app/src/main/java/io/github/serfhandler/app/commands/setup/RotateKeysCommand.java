@@ -11,6 +11,9 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.membership.KeyRotation;
+import io.github.serfhandler.membership.KeyringFile;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -32,7 +35,7 @@ public final class RotateKeysCommand {
 
   private static int run(Invocation invocation) throws InterruptedException {
     // Without a keyring file, Serf would return to the old key at its next start.
-    Path unused = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
+    Path keyring = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
     try (SerfClient client = Factories.client(invocation.settings())) {
       InviteCommand.requireNoClone(invocation.settings(), client);
       ProgressWait wait = new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation));
@@ -43,7 +46,10 @@ public final class RotateKeysCommand {
               invocation::warn);
       new KeyRotation(
               client,
-              check::verify,
+              (stage, fingerprint) -> {
+                flush(keyring);
+                check.verify(stage, fingerprint);
+              },
               OVERLAP,
               wait,
               line -> {
@@ -56,5 +62,19 @@ public final class RotateKeysCommand {
     }
     invocation.print("The keys have been rotated. All earlier join tokens are invalid.");
     return ExitStatus.DONE;
+  }
+
+  /** Each daemon flushes its keyring when it is checked, but this node's may not be running. */
+  private static void flush(Path keyring) {
+    try {
+      if (Files.isReadable(keyring)) {
+        KeyringFile.flush(keyring);
+      }
+    } catch (IOException e) {
+      throw new FailedException(
+          "cannot sync %s: %s; check the disk, then run: serf-handler rotate-keys"
+              .formatted(keyring, e.getMessage()),
+          e);
+    }
   }
 }
