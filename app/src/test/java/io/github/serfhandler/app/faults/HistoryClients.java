@@ -340,6 +340,13 @@ final class HistoryClients {
     return readServices() && readChecks() && !readKeys(pick(KEYS, random)).isEmpty();
   }
 
+  /** Registers every service anew, so that the last changes are appended if there is a journal. */
+  void registerAll() {
+    for (String id : SERVICES) {
+      assertThat(send(registration(id, 8000, 1, nextValue()))).isTrue();
+    }
+  }
+
   /** Reads every object, and makes sure that the registry has saved what was read. */
   void readAll() {
     awaitDisk();

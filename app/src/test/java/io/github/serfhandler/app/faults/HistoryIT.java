@@ -31,18 +31,23 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that one daemon's keys and registrations are linearizable while its disk fails, its
- * settings are reloaded and it is killed. After each round, a second node and the Serf tags must
- * agree with it.
+ * settings are reloaded, it is killed and its power is cut. After each round, a second node and the
+ * Serf tags must agree with it.
+ *
+ * <p>Every second kill is a power failure, which also kills the Serf agent and discards all
+ * unsynced data. The clusters alternate between ext4 and XFS. Only this fault needs root.
  *
  * <p>{@code -Dfaults.operations=N} sets the length, with at least one kill and one disk fault per
  * 500 operations. To narrow down a failure, {@code -Dfaults.types=SERVICES,KILL} selects some of
@@ -51,9 +56,8 @@ import org.junit.jupiter.api.io.TempDir;
 class HistoryIT {
   private static final int OPERATIONS_PER_FAULT = 500;
   private static final int CLIENTS_PER_API = 4;
-  private static final int ROUNDS_PER_CLUSTER = 3;
-  private static final int KILLS_PER_ROUND = 8;
-  private static final int MAX_SECONDS_BEFORE_KILLS = 120;
+  private static final int KILLS_PER_ROUND = 4;
+  private static final int MAX_SECONDS_BEFORE_KILLS = 60;
 
   /** Parts of the content of any file, a directory, a registration, a drain and a key. */
   private static final List<String> SYNCED = List.of("", "DIRECTORY", "\"ID\"", "\"p/s", "value");
@@ -68,7 +72,8 @@ class HistoryIT {
     COMMANDS,
     DISK,
     RELOAD,
-    KILL
+    KILL,
+    POWER
   }
 
   private interface Client {
@@ -85,6 +90,7 @@ class HistoryIT {
   private int operations;
   private int rounds;
   private int kills;
+  private int powerFailures;
   private int reloads;
 
   private static Set<Type> types(String names) {
@@ -103,24 +109,36 @@ class HistoryIT {
             operations >= wanted
                 && (!types.contains(Type.KILL) || kills >= wanted / OPERATIONS_PER_FAULT)
                 && (!types.contains(Type.DISK) || faults.hits() >= wanted / OPERATIONS_PER_FAULT);
-    for (int number = 0; !isDone.getAsBoolean(); number++) {
-      Cluster cluster = new Cluster(number, faults, new Random(trial.random().nextLong()));
-      cluster.verify();
-      for (int i = 0; i < ROUNDS_PER_CLUSTER && !isDone.getAsBoolean(); i++) {
-        cluster.runRound(wanted);
+    for (int number = 0;
+        number < LoopDisk.FILE_SYSTEMS.size() || !isDone.getAsBoolean();
+        number++) {
+      try (LoopDisk disk = disk(number)) {
+        Cluster cluster = new Cluster(number, disk, faults, new Random(trial.random().nextLong()));
         cluster.verify();
-        operations = cluster.operations();
+        cluster.cutPowerAfterAcknowledgement();
+        for (int i = 0; i < trial.rounds(1, 3) && !isDone.getAsBoolean(); i++) {
+          cluster.runRound(wanted);
+          cluster.verify();
+          operations = cluster.operations();
+        }
+        cluster.stop();
       }
-      cluster.stop();
       trial.report(
-          "%d operations %s, %d kills, %d disk faults, %d reloads; all histories linearizable",
-          operations, completed, kills, faults.hits(), reloads);
+          "%d operations %s, %d kills, %d power failures, %d disk faults, %d reloads; all histories linearizable",
+          operations, completed, kills, powerFailures, faults.hits(), reloads);
       System.out.println(trial.result());
     }
   }
 
+  /** Mounts the configuration directory of a cluster's first node; null without power failures. */
+  private @Nullable LoopDisk disk(int number) throws IOException {
+    String fileSystem = LoopDisk.FILE_SYSTEMS.get(number % LoopDisk.FILE_SYSTEMS.size());
+    return types.contains(Type.POWER) ? new LoopDisk(temp.resolve("a" + number), fileSystem) : null;
+  }
+
   /** Two nodes with random settings. Clients and faults affect only the first. */
   private final class Cluster {
+    private final @Nullable LoopDisk disk;
     private final InjectedFaults faults;
     private final Random random;
     private final HistoryNode first;
@@ -130,7 +148,9 @@ class HistoryIT {
     private final int earlierOperations = operations;
     private volatile boolean isRunning;
 
-    Cluster(int number, InjectedFaults faults, Random random) throws IOException {
+    Cluster(int number, @Nullable LoopDisk disk, InjectedFaults faults, Random random)
+        throws IOException {
+      this.disk = disk;
       this.faults = faults;
       this.random = random;
       this.log = new OperationLog(programs, temp);
@@ -142,7 +162,7 @@ class HistoryIT {
             "config.fleet: history\nconfig.trusted: ['%s']\nconfig.signing_key_file: %s\n"
                 .formatted(key.publicKey().text(), temp.resolve("ops.key"));
       }
-      boolean usesJournal = random.nextBoolean();
+      boolean usesJournal = number % 3 == 0; // Four clusters cover both modes on both disks.
       boolean hasSocket = random.nextInt(4) > 0;
       System.out.println(
           settings.replace("\n", ", ") + "journal: " + usesJournal + ", socket: " + hasSocket);
@@ -257,7 +277,11 @@ class HistoryIT {
         Moment.within(Duration.ofMillis(500), random);
       }
       if (types.contains(Type.KILL)) {
-        kill();
+        if (disk != null && kills % 2 == 1) {
+          killAndCutPower(disk);
+        } else {
+          kill();
+        }
         isRunning = !isLast; // Later writes could hide what the kill has lost.
         first.start();
         awaitStart();
@@ -265,19 +289,58 @@ class HistoryIT {
       faults.disarm();
     }
 
+    /** Commands run in this JVM and would outlive the power failure, so they finish first. */
+    private void killAndCutPower(LoopDisk disk) throws IOException, InterruptedException {
+      Lock commands = first.commandLock();
+      commands.lock();
+      try {
+        kill();
+        cutPower(disk);
+      } finally {
+        commands.unlock();
+      }
+    }
+
+    private void cutPower(LoopDisk disk) throws IOException {
+      disk.cutPower();
+      first.serf.restart();
+      first.serf.join(second.serf);
+      powerFailures++;
+    }
+
+    /** Finds a missing fsync regardless of the timing of the random faults. */
+    void cutPowerAfterAcknowledgement() throws IOException {
+      if (disk != null) {
+        clients.registerAll();
+        Map<String, JsonValue> before = first.get("agent/services").json().asObject().members();
+        killNow();
+        cutPower(disk);
+        first.start();
+        awaitStart();
+        assertThat(first.get("agent/services").json().asObject().members().keySet())
+            .as("the services after the power failure")
+            .isEqualTo(before.keySet());
+        verify();
+      }
+    }
+
     private void kill() throws IOException, InterruptedException {
-      PackagedProgram daemon = first.daemon();
       if (random.nextInt(4) > 0) {
         faults.killAfterWriting(
             random.nextInt(3) == 0 ? "announced.json" : pick(STATE_FILES, random));
-        boolean unused = daemon.process().waitFor(1200, TimeUnit.MILLISECONDS);
+        boolean unused = first.daemon().process().waitFor(1200, TimeUnit.MILLISECONDS);
       }
+      killNow();
+      kills++;
+    }
+
+    private void killNow() throws IOException {
+      PackagedProgram daemon = first.daemon();
       daemon.process().destroyForcibly();
       assertThat(daemon.status()).isEqualTo(137);
-      assertThat(daemon.err()).doesNotContain("internal error");
+      assertThat(daemon.err()).doesNotContain("internal error", "was not written by serf-handler");
       log.killed();
       faults.disarm();
-      kills++;
     }
 
     private void awaitStart() {
@@ -315,8 +378,6 @@ class HistoryIT {
       Map<String, String> registered = new TreeMap<>();
       Set<String> entries = new TreeSet<>();
       Set<String> down = new TreeSet<>();
-      // A kill before the acknowledgement can leave the node's check without a status.
-      var ignored = first.send("PUT", "agent/check/pass/ttl", "");
       for (JsonValue service : first.get("agent/services").json().asObject().members().values()) {
         String name = service.required("Service").asText();
         // After a drain, a service returns to rotation only with its next report.

@@ -20,6 +20,9 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -43,6 +46,7 @@ final class HistoryNode {
   private final String address;
   private final String settings;
   private final Consumer<ProcessBuilder> changes;
+  private final ReadWriteLock commands = new ReentrantReadWriteLock(/* fair= */ true);
   private PackagedProgram daemon;
   private int timeout = 100;
 
@@ -107,8 +111,18 @@ final class HistoryNode {
   }
 
   Run command(String... words) {
-    return Run.of(
-        Stream.concat(Stream.of(words), Stream.of("--config=" + file)).toArray(String[]::new));
+    commands.readLock().lock();
+    try {
+      return Run.of(
+          Stream.concat(Stream.of(words), Stream.of("--config=" + file)).toArray(String[]::new));
+    } finally {
+      commands.readLock().unlock();
+    }
+  }
+
+  /** Returns a lock that waits for the running commands and blocks further ones. */
+  Lock commandLock() {
+    return commands.writeLock();
   }
 
   Reply get(String path) {
