@@ -58,13 +58,6 @@ public final class KeyringFile {
     }
   }
 
-  /** Makes what Serf has written to a keyring file durable. */
-  public static void flush(Path path) throws IOException {
-    try (FileInputStream in = new FileInputStream(path.toFile())) {
-      in.getFD().sync();
-    }
-  }
-
   private static Keyring parse(byte[] bytes, Path path) throws IOException {
     try {
       return Keyring.parse(new String(bytes, UTF_8));

@@ -6,6 +6,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Sha256;
 import java.io.File;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -48,10 +49,10 @@ public record KeyringState(Storage storage, long modified, long position, long k
     if (file.getTotalSpace() > 0 && file.getUsableSpace() < MIN_FREE_BYTES) {
       return of(Storage.DISK_FULL);
     }
-    try {
+    try (FileInputStream in = new FileInputStream(file)) {
       List<String> keys =
           KeyringFile.open(path).current().keys().stream().map(KeyringState::fingerprint).toList();
-      KeyringFile.flush(path);
+      in.getFD().sync(); // Serf does not sync, and a rotation relies on this result.
       return new KeyringState(
           Storage.FILE, file.lastModified(), keys.indexOf(fingerprint), keys.size());
     } catch (IOException e) {

@@ -11,9 +11,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.membership.KeyRotation;
-import io.github.serfhandler.membership.KeyringFile;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.github.serfhandler.membership.KeyringState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -47,7 +45,8 @@ public final class RotateKeysCommand {
       new KeyRotation(
               client,
               (stage, fingerprint) -> {
-                flush(keyring);
+                // Flushes the local keyring even if this node's daemon is not running.
+                KeyringState unused = KeyringState.read(keyring, fingerprint);
                 check.verify(stage, fingerprint);
               },
               OVERLAP,
@@ -62,19 +61,5 @@ public final class RotateKeysCommand {
     }
     invocation.print("The keys have been rotated. All earlier join tokens are invalid.");
     return ExitStatus.DONE;
-  }
-
-  /** Each daemon flushes its keyring when it is checked, but this node's may not be running. */
-  private static void flush(Path keyring) {
-    try {
-      if (Files.isReadable(keyring)) {
-        KeyringFile.flush(keyring);
-      }
-    } catch (IOException e) {
-      throw new FailedException(
-          "cannot sync %s: %s; check the disk, then run: serf-handler rotate-keys"
-              .formatted(keyring, e.getMessage()),
-          e);
-    }
   }
 }
