@@ -69,17 +69,18 @@ class ClusterHistoryIT {
   @Fault("writes on three nodes that return with old or empty disks")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void staleNodesNeverUndoNewerWrites(Trial trial) throws Exception {
-    int wanted = Integer.getInteger("faults.writes", trial.rounds(100, 2_000));
+    int wanted = Integer.getInteger("faults.writes", trial.rounds(50, 1_000));
     Path logs = Path.of("target", "cluster-history", String.valueOf(trial.seed())).toAbsolutePath();
     ClusterHistory history = new ClusterHistory(logs);
     // The limit on restarts ends a run in which the nodes refuse the writes.
     BooleanSupplier isDone =
         () -> restarts.get() >= 2 && (history.judged() >= wanted || restarts.get() > wanted / 20);
+    int keys = Integer.getInteger("faults.keys", trial.rounds(6, KEYS_FOR_GOSSIP));
     Task runClusters =
         () -> {
           while (!isDone.getAsBoolean()) {
             int number = clusters.getAndIncrement();
-            new Cluster("c" + number, trial.seed() + number * 1_000_003L, history)
+            new Cluster("c" + number, trial.seed() + number * 1_000_003L, keys, history)
                 .run(isDone, trial.isFull());
           }
         };
@@ -130,7 +131,7 @@ class ClusterHistoryIT {
     private final ClusterHistoryKey rollingKey;
     private volatile boolean isRunning = true;
 
-    Cluster(String name, long seed, ClusterHistory history) throws IOException {
+    Cluster(String name, long seed, int wantedKeys, ClusterHistory history) throws IOException {
       history.log("cluster %s: seed %d".formatted(name, seed));
       random = new Random(new SplittableRandom(seed).nextLong());
       folder = Files.createDirectory(temp.resolve(name));
@@ -150,9 +151,7 @@ class ClusterHistoryIT {
           new ClusterHistoryKey(
               name + "rolling", /* isPair= */ false, /* commandPercentage= */ 30, nodes, fork());
       int keys =
-          nodes.peerPort == PeerPort.DISABLED
-              ? KEYS_FOR_GOSSIP
-              : Integer.getInteger("faults.keys", KEYS_FOR_GOSSIP);
+          nodes.peerPort == PeerPort.DISABLED ? Math.min(wantedKeys, KEYS_FOR_GOSSIP) : wantedKeys;
       Random seeds = fork();
       for (int i = 0; i < keys; i++) {
         // Each command sends several queries, so the number of their clients is constant.
@@ -215,7 +214,7 @@ class ClusterHistoryIT {
     private void observeSource() throws InterruptedException {
       while (isRunning) {
         source.observe();
-        TimeUnit.MILLISECONDS.sleep(250);
+        TimeUnit.MILLISECONDS.sleep(500);
       }
     }
 

@@ -29,6 +29,9 @@ final class ClusterHistoryKey {
   /** The time after a write from which the next write must take precedence. */
   private static final Duration WRITE_INTERVAL = Duration.ofSeconds(5);
 
+  /** An acknowledged write is lost if no node has shown it for this long. */
+  private static final Duration FINAL_AGREEMENT = Duration.ofSeconds(30);
+
   /** The ways to write a key. */
   enum Operation {
     PUT,
@@ -87,7 +90,11 @@ final class ClusterHistoryKey {
           checkExistence(node);
         }
         Write write = nextWrite();
-        history.countAttempt(write.operation().name(), attempt(node, write));
+        boolean isAcknowledged = attempt(node, write);
+        history.countAttempt(write.operation().name(), isAcknowledged);
+        if (!isAcknowledged) { // The rule applies only after an acknowledgement.
+          write(node, write);
+        }
         awaitInterval();
         if (isStrict) {
           judgeOrOverwrite();
@@ -236,7 +243,7 @@ final class ClusterHistoryKey {
 
   /** Checks what the nodes end up with. After a violation, their values are allowed too. */
   void judge(Violation otherwise) {
-    allowed.addAll(nodes.expect(name, allowed, otherwise));
+    allowed.addAll(nodes.expect(name, allowed, FINAL_AGREEMENT, otherwise));
     countJudged();
   }
 
@@ -264,6 +271,7 @@ final class ClusterHistoryKey {
   private boolean run(ClusterHistoryNode node, String... words) {
     Run run = node.command(words);
     history.log("%s: command on %s: %s".formatted(name, node, run));
-    return run.status() == 0;
+    // "sent" means that no node has confirmed the write.
+    return run.status() == 0 && run.out().lines().noneMatch(line -> line.startsWith("sent "));
   }
 }

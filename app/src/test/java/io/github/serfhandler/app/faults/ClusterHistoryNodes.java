@@ -31,10 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterHistoryNodes {
   /** Longer than the longest interval of anti-entropy. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
-
-  /** How long all nodes must agree on an incorrect value before that value is considered final. */
-  private static final Duration FINAL_AGREEMENT = Duration.ofSeconds(30);
+  static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /** What a stopped node returns with. */
   enum Restart {
@@ -215,9 +212,14 @@ final class ClusterHistoryNodes {
     return Set.copyOf(values.values()).size() == 1 && allowed.containsAll(values.values());
   }
 
-  /** Returns the values that the nodes end up with, and reports them unless they {@link #agree}. */
+  /**
+   * Returns the values that the nodes end up with, and reports them unless they {@link #agree}.
+   *
+   * @param finalAgreement how long all nodes must have one incorrect value to end the wait early
+   */
   @CanIgnoreReturnValue
-  Set<String> expect(String key, Set<String> allowed, Violation otherwise) {
+  Set<String> expect(
+      String key, Set<String> allowed, Duration finalAgreement, Violation otherwise) {
     Map<String, String> values = new TreeMap<>();
     AtomicLong lastDifference = new AtomicLong(System.nanoTime());
     boolean unused =
@@ -229,7 +231,7 @@ final class ClusterHistoryNodes {
                 lastDifference.set(System.nanoTime());
               }
               return agree(values, allowed)
-                  || System.nanoTime() - lastDifference.get() > FINAL_AGREEMENT.toNanos();
+                  || System.nanoTime() - lastDifference.get() > finalAgreement.toNanos();
             });
     if (!agree(values, allowed)) {
       history.report(otherwise, "%s: expected %s, but found %s".formatted(key, allowed, values));

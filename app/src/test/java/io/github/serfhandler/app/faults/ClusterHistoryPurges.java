@@ -11,6 +11,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,10 +33,13 @@ final class ClusterHistoryPurges {
   /** Purges a key, and returns whether any node has erased the values. */
   @CanIgnoreReturnValue
   boolean purge(ClusterHistoryNode node, String key, List<String> values, String... options) {
+    // The command waits for the stopped node until the timeout, which therefore starts short.
+    AtomicInteger seconds = new AtomicInteger();
     return nodes.repeatUntilAccepted(
         "%s: purge on %s".formatted(key, node),
         () -> {
-          Optional<JsonValue> result = run(node, key, options);
+          Optional<JsonValue> result =
+              run(node, key, "--timeout=" + seconds.addAndGet(3) + "s", options);
           if (result.isEmpty() || check(result.get(), values) == 0) {
             return false;
           }
@@ -46,18 +50,21 @@ final class ClusterHistoryPurges {
         });
   }
 
-  /** Repeats the latest purges until all running nodes confirm, as the manual recommends. */
+  /**
+   * Repeats the latest purges until all running nodes confirm, as the manual recommends. No purge
+   * may be in progress.
+   */
   void confirm(ClusterHistoryNode node) {
     for (Purge purge : unconfirmed) {
       nodes.repeatUntilAccepted(
           "%s: confirmation of the purge on %s".formatted(purge.key(), node),
           () ->
-              run(node, purge.key(), "--version=" + purge.version())
+              run(node, purge.key(), "--timeout=20s", "--version=" + purge.version())
                   .filter(result -> check(result, purge.values()) == nodes.running().size())
                   .isPresent());
       erased.addAll(purge.values());
-      unconfirmed.remove(purge);
     }
+    unconfirmed.clear();
   }
 
   /** Checks that no value of a confirmed purge has returned from an old disk or clone. */
@@ -67,9 +74,10 @@ final class ClusterHistoryPurges {
     }
   }
 
-  private Optional<JsonValue> run(ClusterHistoryNode node, String key, String... options) {
+  private Optional<JsonValue> run(
+      ClusterHistoryNode node, String key, String timeout, String... options) {
     List<String> words =
-        new ArrayList<>(List.of("config", "delete", "p", key, "--purge", "--json", "--timeout=3s"));
+        new ArrayList<>(List.of("config", "delete", "p", key, "--purge", "--json", timeout));
     words.addAll(List.of(options));
     Run run = node.command(words.toArray(String[]::new));
     nodes.history.log("%s: purge %s on %s: %s".formatted(key, List.of(options), node, run));

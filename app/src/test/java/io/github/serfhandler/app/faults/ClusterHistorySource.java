@@ -92,7 +92,10 @@ final class ClusterHistorySource {
 
   /** Checks that the nodes end up with the last commit. */
   void judge(Violation otherwise) {
-    head().forEach((key, value) -> nodes.expect(key, Set.of(value), otherwise));
+    head()
+        .forEach(
+            (key, value) ->
+                nodes.expect(key, Set.of(value), ClusterHistoryNodes.TIMEOUT, otherwise));
   }
 
   /** Reads all keys on all nodes, and reports each return to an earlier commit. */
