@@ -73,6 +73,7 @@ final class CatchUp {
 
     boolean hasAsked;
     boolean isAwaited;
+    long arrivedAt;
     long heardAt;
     long advancedAt;
     long nextRound;
@@ -80,6 +81,7 @@ final class CatchUp {
     Progress(long began) {
       this.began = began;
       this.heardAt = began;
+      this.arrivedAt = began;
       this.nextRound = began;
     }
 
@@ -180,11 +182,16 @@ final class CatchUp {
     }
   }
 
-  /** Records that a version of a product has arrived, which is progress while nodes respond. */
+  /**
+   * Records that a version of a product has arrived, which is progress unless asked nodes are
+   * silent.
+   */
   synchronized void advanced(String product) {
     Progress progress = products.get(product);
     if (progress != null) {
-      progress.advancedAt = Math.max(progress.advancedAt, progress.heardAt);
+      progress.arrivedAt = nanoTime.getAsLong();
+      progress.advancedAt =
+          progress.hasAsked ? Math.max(progress.advancedAt, progress.heardAt) : progress.arrivedAt;
     }
   }
 
@@ -219,7 +226,7 @@ final class CatchUp {
               .sorted(Comparator.comparing(Node::isEphemeral))
               .limit(COMPARED_NODES)
               .forEach(node -> cluster.ask(product, node, progress.hasAsked));
-      progress.hasAsked = true;
+      progress.hasAsked |= !nodes.isEmpty();
     }
     return progress.nextRound - now;
   }
@@ -241,8 +248,14 @@ final class CatchUp {
     }
     List<Node> holders = possibleHolders(product);
     long compared = holders.stream().filter(progress::hasAllOf).count();
+    // Nodes that cannot be asked send the missing versions one by one.
+    boolean isReceiving =
+        progress.arrivedAt != progress.began && now - progress.arrivedAt < GRACE.toNanos();
     Predicate<Node> isFirstChoice =
-        node -> compared == 0 && node.products().contains(product) && cluster.canAsk(node);
+        node ->
+            compared == 0
+                && node.products().contains(product)
+                && (isReceiving || cluster.canAsk(node));
     List<String> awaited =
         holders.stream().filter(isFirstChoice.or(progress::isBehind)).map(Node::name).toList();
     if (awaited.isEmpty()) {

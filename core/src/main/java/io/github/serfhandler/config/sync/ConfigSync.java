@@ -614,7 +614,9 @@ public final class ConfigSync
     String key = change.key().name();
     Optional<Version> revision = change.now().flatMap(KeyState::version);
     if (revision.isPresent()) {
-      catchUp.advanced(product);
+      if (!isInitial) {
+        catchUp.advanced(product);
+      }
       antiEntropy.stored(product, key, revision.get(), now);
       antiEntropy.storedOrder(product, key, revision.get(), order(change.now()), now);
     } else {

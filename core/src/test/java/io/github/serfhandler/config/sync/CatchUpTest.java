@@ -129,6 +129,17 @@ class CatchUpTest implements CatchUp.Cluster {
   }
 
   @Test
+  void waitsWhileGossipDeliversTheVersionsOfNodesThatCannotBeAsked() {
+    members("plain");
+    for (int i = 0; i < 30; i++) {
+      assertThat(mayWriteAfter(Duration.ofSeconds(1))).isFalse();
+      catchUp.advanced("shop");
+    }
+    assertThat(mayWriteAfter(CatchUp.GRACE)).isTrue();
+    assertThat(log.lines()).isEmpty();
+  }
+
+  @Test
   void reportsThatItHasGivenUpOnASilentDaemon() {
     members("a");
     assertThat(mayWriteAfter(CatchUp.GRACE)).isFalse();
