@@ -184,7 +184,8 @@ public final class DaemonlessNode {
     return record.times.get(record.times.size() - 1);
   }
 
-  List<Problem> recordedProblems() {
+  /** Returns the failed and overdue runs. */
+  public List<Problem> recordedProblems() {
     List<Problem> problems = new ArrayList<>();
     for (RunRecord record : List.of(events, members)) {
       if (!record.error().isEmpty()) {

@@ -12,6 +12,7 @@ import io.github.serfhandler.app.commands.service.WhyInstance.Step;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
@@ -306,12 +307,16 @@ public final class WhyCommand {
     Set<String> silent = new HashSet<>(asked);
     silent.removeIf(name -> reasons.byNode().containsKey(name) || !known.hasHandler(name));
     Path confDir = settings.value(SettingsTable.CONF_DIR);
+    boolean isDaemonless = !agent.isRunning() && DaemonlessNode.isRecognised(settings);
     String agentFault =
-        agent.isRunning()
+        agent.isRunning() || isDaemonless
             ? ""
             : "serf-handler is not running with the directory " + confDir.toAbsolutePath();
-    Map<String, String> problems = agentFault.isEmpty() ? WhyFile.problems(agent) : Map.of();
-    if (agentFault.isEmpty()) {
+    Map<String, String> problems = agent.isRunning() ? WhyFile.problems(agent) : Map.of();
+    if (isDaemonless) {
+      DaemonlessNode runs = new DaemonlessNode(settings, System.currentTimeMillis());
+      runs.recordedProblems().forEach(one -> warnings.add(one.toString()));
+    } else if (agentFault.isEmpty()) {
       // This explains outdated files, for which the daemon reports no error.
       agent.status(ProblemList.STATUS_FILE, List.<Problem>of(), ProblemList::parse).stream()
           .filter(one -> one.code() == ProblemCode.DISK_STALLED)
@@ -349,11 +354,12 @@ public final class WhyCommand {
         reasons,
         silent,
         shown,
-        servers,
+        isDaemonless ? List.of() : servers,
         isExplained || !isMeantToReach
             ? Map.of()
             : connectionErrors(snapshot.view().instances(service.product(), service.service())),
-        agentFault);
+        agentFault,
+        isDaemonless);
   }
 
   /**

@@ -87,7 +87,9 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
    * @param files the generated files that list services
    * @param servers the enabled discovery interfaces, {@code DNS} and {@code HTTP API}
    * @param connectionErrors the connection errors of the instances that this node probed
-   * @param daemonProblem why no daemon keeps these outputs up to date; empty if one does
+   * @param daemonProblem why no daemon keeps these outputs up to date; empty if one does, or none
+   *     is expected
+   * @param isDaemonless whether {@code event} or {@code members} updates the files instead
    */
   record Knowledge(
       Snapshot snapshot,
@@ -97,7 +99,8 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       List<WhyFile> files,
       List<String> servers,
       Map<Instance, String> connectionErrors,
-      String daemonProblem) {}
+      String daemonProblem,
+      boolean isDaemonless) {}
 
   public WhyInstance {
     steps = List.copyOf(steps);
@@ -275,7 +278,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       steps.add(new Step(Result.FAIL, true, HAPROXY, verdict.reason(), remedy, true));
     }
     for (WhyFile file : known.files) {
-      Step step = ofFile(file, instance, isWanted, known.daemonProblem);
+      Step step = ofFile(file, instance, isWanted, known);
       if (step != null) {
         steps.add(step);
       }
@@ -335,25 +338,25 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
 
   /** Returns the step for one file; null if the file correctly omits the instance. */
   private static @Nullable Step ofFile(
-      WhyFile file, Instance instance, boolean isWanted, String daemonProblem) {
+      WhyFile file, Instance instance, boolean isWanted, Knowledge known) {
     if (!file.hasService()) {
       return file.isNamed() && isWanted
           ? output(Result.SKIP, file.name(), "does not include this service", "")
           : null;
     }
-    String reason = file.problem();
-    if (reason.isEmpty() && !file.isCurrent()) {
-      reason =
-          daemonProblem.isEmpty()
-              ? "the daemon has not updated the file yet; if that lasts, run: serf-handler status"
-              : "no daemon is updating the file";
+    String cause =
+        "the daemon has not updated the file yet; if that lasts, run: serf-handler status";
+    String remedy = "to see the expected content, run: serf-handler render --dry-run";
+    if (known.isDaemonless) {
+      cause = "no event or cron job has updated the file yet";
+      remedy = "update the files: serf-handler members";
+    } else if (!known.daemonProblem.isEmpty()) {
+      cause = "no daemon is updating the file";
+      remedy = START_REMEDY;
+    } else if (file.isCurrent()) {
+      remedy = "correct the error above; serf-handler retries automatically";
     }
-    String remedy =
-        !daemonProblem.isEmpty()
-            ? START_REMEDY
-            : file.isCurrent()
-                ? "correct the error above; serf-handler retries automatically"
-                : "to see the expected content, run: serf-handler render --dry-run";
+    String reason = file.problem().isEmpty() && !file.isCurrent() ? cause : file.problem();
     String because = reason.isEmpty() ? "" : ": " + reason;
     if (file.unused().isPresent()) {
       Problem unused = file.unused().get().get(instance);

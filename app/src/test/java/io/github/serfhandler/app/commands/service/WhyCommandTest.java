@@ -146,10 +146,24 @@ class WhyCommandTest {
     }
   }
 
-  /** Without a running daemon, the files keep the old port. */
+  @Test
+  void expectsNeitherADaemonNorItsServersOnACronNode() {
+    String why = "why shop/web web2 --dns-listen=127.0.0.1:8600";
+    assertThat(run("members").status()).isZero();
+    assertThat(out(why, 0)).doesNotContain("daemon", "DNS", "warn");
+
+    members("shop/web:81");
+    assertThat(out(why, 1))
+        .contains(
+            "does not list it: no event or cron job", "Update the files: serf-handler members")
+        .doesNotContain("daemon", "systemctl");
+  }
+
+  /** After the daemon has stopped, the files keep the old port. */
   @Test
   void findsOutdatedFiles() throws IOException {
     assertThat(run("members").status()).isZero();
+    Files.writeString(conf.resolve(".serf-handler/nodes.json"), "{\"self\":\"fake\",\"nodes\":{}}");
     members("shop/web:81");
     assertThat(out("why shop/web web2", 1))
         .startsWith("shop/web:81 on web2 is partly out of rotation")

@@ -87,7 +87,8 @@ class WhyInstanceTest {
             List.of(files),
             servers,
             refusals,
-            agentFault));
+            agentFault,
+            /* isDaemonless= */ false));
   }
 
   private static Instance web1() {
@@ -249,7 +250,8 @@ class WhyInstanceTest {
             List.of(),
             List.of("DNS"),
             Map.of(),
-            "");
+            "",
+            /* isDaemonless= */ false);
 
     WhyInstance why = WhyInstance.of(node, node.services().get(0), List.of(), known);
 
