@@ -151,7 +151,8 @@ final class CatchUp {
     names.forEach(this::progress);
     for (String product : List.copyOf(products.keySet())) {
       if (!names.contains(product)) {
-        products.remove(product).done.complete(false);
+        progress(product).done.complete(false);
+        products.remove(product);
       }
     }
   }

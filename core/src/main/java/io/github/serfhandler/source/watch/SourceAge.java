@@ -48,6 +48,11 @@ final class SourceAge {
 
   private final Map<Key, Applied> applied = new ConcurrentHashMap<>();
 
+  /** The values that this process has seen appear after a purge, with the purge's number. */
+  private final Map<Key, Applied> sincePurge = new ConcurrentHashMap<>();
+
+  private final long started = Instant.now().getEpochSecond();
+
   SourceAge(ConfigSource source, ConfigStore store) {
     this.source = source;
     this.store = store;
@@ -63,6 +68,7 @@ final class SourceAge {
   /** Allows the value of a key to overwrite another source's value again. */
   void forget(Key key) {
     applied.remove(key);
+    sincePurge.remove(key);
   }
 
   /** Returns the time with which to publish an entry; 0 if this source has no times. */
@@ -81,10 +87,15 @@ final class SourceAge {
   }
 
   /**
-   * Returns whether a value may be one that was purged: it is older than the purge, and is not
-   * known to have survived it. The caller must exempt values that it has seen change.
+   * Returns whether a value may be one that was purged: it is neither known to be newer than the
+   * purge, nor to have survived it.
+   *
+   * @param hasChanged whether this process has just seen the value change
+   * @param isFirstRead whether it knows no earlier value of the key
    */
-  boolean predatesPurge(SourceEntry entry, SourceValue value) throws InterruptedException {
+  boolean predatesPurge(
+      SourceEntry entry, SourceValue value, boolean hasChanged, boolean isFirstRead)
+      throws InterruptedException {
     Key key = entry.key();
     long purged = PurgeMarker.last(store, key);
     if (purged < 0
@@ -94,7 +105,15 @@ final class SourceAge {
       return false;
     }
     long time = store.entry(PurgeMarker.keyFor(key)).map(SourceAge::time).orElse(0L);
-    return entry.modified() == 0 || entry.modified() < time;
+    // Outside a checkout, copying or touching an old file gives it a new time.
+    boolean isNewer =
+        entry.modified() >= time
+            && (commitTime() > 0 || (isFirstRead && entry.modified() > started));
+    Applied current = new Applied(value, purged);
+    if (hasChanged || isNewer) {
+      sincePurge.put(key, current);
+    }
+    return !current.equals(sincePurge.get(key));
   }
 
   /**

@@ -267,7 +267,8 @@ final class SourceComparison {
     SourceValue last = Objects.requireNonNullElse(snapshot.value(key), SourceValue.UNKNOWN);
     boolean hasChanged = value.differsFrom(last);
     // A source with revisions is listed again after it was restored from a backup.
-    if ((!hasChanged || (isListed && entry.revision() > 0)) && age.predatesPurge(entry, value)) {
+    boolean mayBeRestored = isListed && entry.revision() > 0;
+    if (age.predatesPurge(entry, value, hasChanged && !mayBeRestored, !last.isKnown())) {
       return Decision.of(Outcome.OUTDATED, PURGED).withValue(value);
     }
     long number = NextVersion.of(replica, key).atLeast(entry.revision()).number();

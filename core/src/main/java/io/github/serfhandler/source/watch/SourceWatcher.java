@@ -745,7 +745,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (SourceValue.ELSEWHERE.equals(value)) {
       rechecks.remove(key); // The preferred source may have lost the key.
     }
-    if (value != null && value.isKnown() && !value.matches(version, order)) {
+    if (value != null && value.matches(version, order)) {
+      log.resolved(key.toString()); // Another source may have returned to this value.
+    } else if (value != null && value.isKnown()) {
       rechecks.scheduleWithBackoff(key);
       worker.signal();
     }

@@ -214,6 +214,32 @@ class OutdatedCloneIT {
   }
 
   @Test
+  void aTouchedCopyWithoutGitDoesNotRestoreAPurgedValue() throws Exception {
+    commitPassword("new");
+    publishHead();
+    purge(1);
+    run("rm -rf second/.git; touch second/shop/db.json");
+    second.start("disk2");
+    exchange();
+    first.assertHas("new");
+    run("echo '%s' >second/shop/db.json".formatted(json("edited")));
+    exchange();
+    first.assertHas("edited");
+  }
+
+  @Test
+  void theWarningEndsWhenTheNodesReturnToTheValueOfAnOldClone() throws Exception {
+    commitPassword("new");
+    publishHead();
+    exchange();
+    assertThat(second.node.follower.problems()).isNotEmpty();
+    commitPassword("old");
+    publishHead();
+    second.catchUpWith(first);
+    assertThat(second.node.follower.problems()).isEmpty();
+  }
+
+  @Test
   void aCurrentCloneStillUndoesAManualChange() throws Exception {
     second.node.receive("shop/db", 5, json("manual"));
     second.watch();

@@ -325,7 +325,9 @@ public final class Publication {
     StorageCheck storage = new StorageCheck(invocation, cluster, key, answers, knowsVersion);
     storage.requireProduct();
     KnownVersions versions = stored.with(answers, Factories.trust(settings), invocation::warn);
-    warnIfFromSource(key, answers);
+    if (!invocation.value(Purge.OPTION)) {
+      warnIfFromSource(key, answers);
+    }
     if (base.isPresent()) {
       versions.checkBase(base.get());
     }
