@@ -5,7 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProductNodes;
-import io.github.serfhandler.app.commands.config.StorageCheck;
+import io.github.serfhandler.app.commands.config.ProductNodes.Answers;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -16,40 +16,36 @@ import io.github.serfhandler.client.SerfCommandException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.Backoff;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code etcd}: publishes one etcd change. {@code etcdctl} runs this command for each change and
  * exits if it fails, so a change that can never be published is ignored with status 0. After a
  * transient error, such as a full disk, the command retries and fails only at the timeout.
+ *
+ * <p>Commands run in any order, possibly on several machines, so the version number is etcd's
+ * index, and a change that is lower than the nodes' version is stale. The exception is a version
+ * that the nodes stored before {@code etcdctl} started, as after a rebuild of etcd. That version
+ * becomes the key's offset: after version 900, the indices 5 and 7 are published as 905 and 907.
  */
 final class EtcdCommand implements Command.Work {
-  /** How many nodes are asked for their version of a key. */
-  private static final int MAX_QUERIED_NODES = 3;
-
-  /**
-   * Maximum number of version queries while no node responds. Without a response, etcd's revision
-   * could be lower than the nodes' version.
-   */
-  private static final int MAX_QUERIES = 3;
+  private static final String UNRECORDED =
+      "cannot record this change in %s, so later changes may be slow or ignored; check the free space and this user's write permission, or use another --conf-dir";
 
   private final Supplier<Map<String, byte[]>> environment;
   private final Duration timeout;
@@ -74,11 +70,11 @@ final class EtcdCommand implements Command.Work {
   }
 
   @Override
-  public int run(Invocation invocation) throws InterruptedException {
+  public int run(Invocation invocation) throws IOException, InterruptedException {
     EtcdChange change = EtcdChange.of(environment.get());
     String result = "propagated";
     try {
-      publishWithRetries(change, change.update(invocation.settings()), invocation);
+      publishWithRetries(change.update(invocation.settings()), invocation);
     } catch (RejectedException e) {
       invocation.report("ignored " + SafeText.quote(change.name()) + ": " + e.reason());
       result = "ignored";
@@ -87,14 +83,15 @@ final class EtcdCommand implements Command.Work {
     return ExitStatus.DONE;
   }
 
-  private void publishWithRetries(EtcdChange change, Update update, Invocation invocation)
-      throws InterruptedException {
+  private void publishWithRetries(Update update, Invocation invocation)
+      throws IOException, InterruptedException {
+    EtcdWatcher watcher = EtcdWatcher.find();
     long deadline = System.nanoTime() + timeout.toNanos();
     String seconds = timeout.toSeconds() + " s";
     Backoff pauses = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
     while (true) {
       try {
-        publish(change, update, invocation);
+        publish(update, watcher, invocation);
         return;
       } catch (SerfAuthException | SerfInterruptedException e) {
         throw e;
@@ -118,36 +115,40 @@ final class EtcdCommand implements Command.Work {
     }
   }
 
-  private static void publish(EtcdChange change, Update update, Invocation invocation)
-      throws InterruptedException {
-    try (SerfClient client = Factories.client(invocation.settings())) {
+  private static void publish(Update update, EtcdWatcher watcher, Invocation invocation)
+      throws IOException, InterruptedException {
+    Settings settings = invocation.settings();
+    Key key = update.key();
+    long index = update.version().number();
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path folder = confDir.resolve(StateFile.FOLDER).resolve("etcd").resolve(key.product());
+    Consumer<IOException> errors = e -> invocation.warnOnce(UNRECORDED.formatted(folder));
+    try (LastChange last = new LastChange(folder.resolve(key.name()), errors);
+        SerfClient client = Factories.client(settings)) {
+      last.requireNotSuperseded(watcher.id(), index);
       ProductNodes cluster = new ProductNodes(client, invocation);
-      ProductNodes.Answers answers =
-          ask(update.key(), cluster).knowing(Optional.of(update.version()));
-      Optional<Version> newest =
-          answers.newest(update.key(), Factories.trust(invocation.settings()));
-      LastChange locked = change.isV3() ? null : remember(update, invocation);
-      Update numbered;
-      Publisher.Message message;
-      try {
-        numbered = withAcceptableVersion(update, newest);
-        message = send(sign(numbered, answers, cluster, invocation.settings()), cluster);
-      } finally {
-        if (locked != null) {
-          locked.close();
-        }
+      EtcdDelivery delivery =
+          new EtcdDelivery(invocation, cluster, new PacedQueries(client, folder, errors));
+      Answers answers = delivery.ask(key).knowing(Optional.of(update.version()));
+      Optional<Version> newest = answers.newest(key, Factories.trust(settings));
+      long storedAt = storedAt(newest, answers);
+      boolean isForeignDeletion =
+          newest
+              .filter(it -> it.deleted() && it.number() != last.offset() + last.index())
+              .isPresent();
+      if (isForeignDeletion && storedAt > watcher.reportedAt()) {
+        requireNotPurged(key, watcher, delivery, settings);
       }
-      StorageCheck storage =
-          new StorageCheck(invocation, cluster, update.key(), answers, /* knowsVersion= */ true);
+      Update numbered =
+          update.withNumber(number(update.version(), newest, storedAt, watcher, last));
+      Update signed = sign(numbered, answers, cluster, settings);
       try {
-        if (message.way() == Publisher.Transport.ANNOUNCED || storage.confirm(numbered)) {
-          storage.warnIfOnlyEphemeral(numbered);
-        }
-      } catch (FailedException e) {
+        delivery.send(signed, answers);
+      } catch (TooLongException | FailedException e) {
         // An exit status of 1 would stop etcdctl, and with it the changes of all other products.
         throw new RejectedException(String.valueOf(e.getMessage()));
       }
-      if (!numbered.version().equals(update.version())) {
+      if (numbered.version().number() != last.offset() + index) {
         invocation.report(
             "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
                 .formatted(update, numbered.version()));
@@ -155,26 +156,55 @@ final class EtcdCommand implements Command.Work {
     }
   }
 
-  /**
-   * Records the change in the {@link LastChange} file. Returns null, after a warning, if the file
-   * cannot be used.
-   */
-  private static @Nullable LastChange remember(Update update, Invocation invocation)
-      throws InterruptedException {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
-    try {
-      return LastChange.remember(confDir, update, LastChange.etcdctl());
-    } catch (IOException e) {
-      invocation.warn(
-          "cannot record this change, so an older one may replace it: %s; give this user write permission for %s, or use another --conf-dir"
-              .formatted(FailedException.describe(e), confDir));
-      return null;
+  /** Chooses and records the version number of a change, or rejects the change as stale. */
+  private static long number(
+      Version change,
+      Optional<Version> newest,
+      long storedAt,
+      EtcdWatcher watcher,
+      LastChange last) {
+    long stored = newest.map(Version::number).orElse(-1L);
+    boolean isRebuilt =
+        stored > last.offset() + change.number() && storedAt < watcher.watchesSince();
+    long offset = isRebuilt ? stored : last.offset();
+    last.save(watcher.id(), change.number(), offset);
+    long number = offset + change.number();
+    boolean isSame = newest.filter(change::hasContentOf).isPresent();
+    if (number < stored) {
+      throw new RejectedException(
+          "the nodes have "
+              + newest.orElseThrow()
+              + " already"
+              + (isSame ? "" : "; to replace it, restart etcdctl and set the key again"));
     }
+    // etcd uses an index only once, so other content with this number is not a later etcd change.
+    return number == stored && !isSame ? number + 1 : number;
+  }
+
+  /** Rejects a change that a purge has overtaken, although its index may exceed the deletion's. */
+  private static void requireNotPurged(
+      Key key, EtcdWatcher watcher, EtcdDelivery delivery, Settings settings) {
+    Key marker = PurgeMarker.keyFor(key);
+    Answers answers = delivery.ask(marker);
+    if (storedAt(answers.newest(marker, Factories.trust(settings)), answers)
+        > watcher.reportedAt()) {
+      throw new RejectedException("the key was purged after this change");
+    }
+  }
+
+  /** Returns when the first node stored a version, in epoch milliseconds; 0 if that is unknown. */
+  private static long storedAt(Optional<Version> version, Answers answers) {
+    return answers.statuses().values().stream()
+        .flatMap(status -> status.key().stream())
+        .filter(status -> status.version().equals(version))
+        .mapToLong(status -> status.time())
+        .min()
+        .orElse(0);
   }
 
   /** Signs an update. Fails if the settings would make the nodes reject every change. */
   private static Update sign(
-      Update update, ProductNodes.Answers answers, ProductNodes cluster, Settings settings) {
+      Update update, Answers answers, ProductNodes cluster, Settings settings) {
     try {
       Update signed = cluster.sign(update, answers);
       // If the cluster has no identity, sign without one; otherwise each run would generate a
@@ -186,55 +216,5 @@ final class EtcdCommand implements Command.Work {
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
-  }
-
-  /** Sends an update; throws a {@link RejectedException} if that can never succeed. */
-  private static Publisher.Message send(Update update, ProductNodes cluster)
-      throws InterruptedException {
-    try {
-      return cluster.send(update);
-    } catch (TooLongException | FailedException e) {
-      throw new RejectedException(String.valueOf(e.getMessage()));
-    }
-  }
-
-  /** Asks some nodes of the product for their version of a key. */
-  private static ProductNodes.Answers ask(Key key, ProductNodes cluster) {
-    List<String> nodes = new ArrayList<>(cluster.of(key.product()));
-    ProductNodes.Answers answers;
-    int queries = 0;
-    do {
-      Collections.shuffle(nodes);
-      if (queries == 0) {
-        // This node confirms fastest, and a permanent node shows that a lasting copy exists.
-        nodes.sort(
-            Comparator.comparing((String node) -> !node.equals(cluster.self()))
-                .thenComparing(cluster::isEphemeral));
-      }
-      answers =
-          cluster.ask(
-              key, nodes.subList(0, Math.min(MAX_QUERIED_NODES, nodes.size())), Duration.ZERO);
-      queries++;
-    } while (answers.statuses().isEmpty() && queries < MAX_QUERIES);
-    return cluster.withUntagged(key, answers);
-  }
-
-  /**
-   * Returns the update with a version that the nodes accept: its own, or a higher one if the nodes
-   * are ahead of etcd.
-   */
-  private static Update withAcceptableVersion(Update update, Optional<Version> newest) {
-    Version own = update.version();
-    if (newest.isEmpty() || newest.get().number() < own.number() || newest.get().equals(own)) {
-      return update;
-    }
-    boolean isSame =
-        newest.get().deleted() == own.deleted() && newest.get().sha256().equals(own.sha256());
-    if (isSame) {
-      throw new RejectedException("the nodes have " + newest.get() + " already");
-    }
-    // Use the sum, so that the next change gets a higher version even if the nodes have not
-    // received this one yet.
-    return update.withNumber(newest.get().number() + Math.max(1, own.number()));
   }
 }

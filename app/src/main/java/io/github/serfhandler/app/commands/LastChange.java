@@ -1,117 +1,85 @@
 package io.github.serfhandler.app.commands;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.Directories;
-import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.nio.channels.FileLock;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A file that records the newest change of a key reported by one {@code etcdctl exec-watch} (v2)
- * process. The file stays locked until this object is closed.
- *
- * <p>{@code exec-watch} starts a command for each change without waiting for the previous one, so
- * changes can arrive out of order. A late change and the first change from a rebuilt etcd both have
- * a lower index than the nodes' version. They can be told apart because only the late change comes
- * from the same {@code etcdctl} process as the newer one.
+ * The locked file that records the last etcd change of a key: its {@link EtcdWatcher}, its index,
+ * and the offset between the key's indices and version numbers. Not thread-safe. An unusable file
+ * does not prevent the publication.
  */
 final class LastChange implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_BYTES = 128;
 
-  private final FileLock lock;
+  private final Consumer<IOException> errors;
+  private @Nullable FileChannel channel;
+  private String watcher = "";
+  private long index;
+  private long offset;
 
-  private LastChange(FileLock lock) {
-    this.lock = lock;
-  }
-
-  /**
-   * Records a change, after waiting for any other process that is publishing the same key.
-   *
-   * @param etcdctl identifies the process that reports the change, see {@link #etcdctl()}
-   * @throws RejectedException if that process has already reported a newer change
-   */
-  static LastChange remember(Path confDir, Update update, String etcdctl)
-      throws IOException, InterruptedException {
-    Path file =
-        confDir
-            .resolve(StateFile.FOLDER)
-            .resolve("etcd")
-            .resolve(update.key().product())
-            .resolve(update.key().name());
-    FileChannel channel =
-        Directories.open(
-            file, "rw-------", Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
-    FileLock lock =
-        FileLock.acquire(channel, TIMEOUT)
-            .orElseThrow(() -> new IOException(file + " is locked by another process"));
-    boolean isRemembered = false;
+  /** Reads the file, after waiting for any other command that is publishing the same key. */
+  LastChange(Path file, Consumer<IOException> errors) {
+    this.errors = errors;
     try {
+      channel = Directories.open(file, "rw-------", Set.of(READ, WRITE));
+      FileLock unused = channel.lock();
       ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
       int length = Math.max(0, channel.read(bytes, 0));
-      String last = new String(bytes.array(), 0, length, StandardCharsets.US_ASCII);
-      if (isNewer(last, etcdctl, update.version().number())) {
-        throw new RejectedException("a newer change to this key arrived first");
-      }
-      channel.truncate(0);
-      String line = etcdctl + " " + update.version().number() + "\n";
-      int unused = channel.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.US_ASCII)), 0);
-      isRemembered = true;
-      return new LastChange(lock);
-    } finally {
-      if (!isRemembered) {
-        lock.close();
-      }
-    }
-  }
-
-  private static boolean isNewer(String last, String etcdctl, long index) {
-    String[] parts = last.split(" ", -1);
-    return parts.length == 2
-        && !etcdctl.isEmpty()
-        && parts[0].equals(etcdctl)
-        && parts[1].matches("[0-9]{1,16}\n")
-        && Long.parseLong(parts[1].strip()) > index;
-  }
-
-  /**
-   * Returns the process ID and start time of the {@code etcdctl} ancestor of this process; empty if
-   * there is none.
-   */
-  static String etcdctl() {
-    try {
-      String id = "self";
-      while (!id.equals("0")) {
-        // See proc(5): PID (NAME) STATE PARENT ... The name may contain any character.
-        String stat = Files.readString(Path.of("/proc", id, "stat"), StandardCharsets.ISO_8859_1);
-        int end = stat.lastIndexOf(')');
-        String[] fields = stat.substring(end + 2).split(" ", -1);
-        if (stat.substring(0, end).endsWith("(etcdctl")) {
-          return id + "@" + fields[19];
-        }
-        id = fields[1];
+      String[] fields = new String(bytes.array(), 0, length, US_ASCII).split("[ \n]", -1);
+      if (fields.length > 2) {
+        watcher = fields[0];
+        index = Version.parseNumber(fields[1]);
+        offset = Math.max(0, Version.parseNumber(fields[2])); // Earlier releases have none.
       }
     } catch (IOException e) {
-      return ""; // An ancestor has just exited, or is hidden from this user.
+      errors.accept(e);
     }
-    return "";
+  }
+
+  long index() {
+    return index;
+  }
+
+  long offset() {
+    return offset;
+  }
+
+  /** Throws a {@link RejectedException} if this watcher has already reported a later change. */
+  void requireNotSuperseded(String watcherId, long changeIndex) {
+    if (!watcherId.isEmpty() && watcherId.equals(watcher) && index > changeIndex) {
+      throw new RejectedException("a newer change to this key arrived first");
+    }
+  }
+
+  /** Records a change for the next command. */
+  void save(String watcherId, long changeIndex, long newOffset) {
+    byte[] line = (watcherId + " " + changeIndex + " " + newOffset + "\n").getBytes(US_ASCII);
+    try {
+      if (channel != null) {
+        channel.truncate(channel.write(ByteBuffer.wrap(line), 0));
+      }
+    } catch (IOException e) {
+      errors.accept(e);
+    }
   }
 
   @Override
-  public void close() {
-    try {
-      lock.close();
-    } catch (IOException e) {
-      return; // The lock is released when this process exits.
+  public void close() throws IOException {
+    if (channel != null) {
+      channel.close();
     }
   }
 }

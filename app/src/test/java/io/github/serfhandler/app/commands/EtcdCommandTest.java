@@ -117,6 +117,15 @@ class EtcdCommandTest {
     return new Run(status, out.toString(UTF_8), err.toString(UTF_8));
   }
 
+  /** Returns nodes that confirm every update. */
+  private static FakeProductNodes storing() {
+    FakeProductNodes cluster = new FakeProductNodes();
+    for (String node : List.of("node1", "node2", "node10")) {
+      cluster.answer("config_updated", node, "ok").answer("config_deleted", node, "ok");
+    }
+    return cluster;
+  }
+
   private static Update sent(FakeProductNodes cluster) {
     Request event = cluster.event();
     assertThat(event.field("Coalesce")).isEqualTo(false);
@@ -127,20 +136,21 @@ class EtcdCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"set", "create", "update", "compareAndSwap"})
   void publishesValuesSetWithVersion2(String action) {
-    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+    try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
       run(v2(action, "/shop/db", "12", OK), cluster.option()).assertPropagated();
       assertThat(sent(cluster)).hasToString("shop/db version 12");
       assertThat(sent(cluster).content().orElseThrow().compact()).isEqualTo(OK);
       Request query = cluster.queries("config_status").get(0);
       assertThat((List<?>) query.field("FilterNodes"))
           .map(Object::toString)
-          .containsExactlyInAnyOrder("node1", "node2", "node10");
+          .hasSize(2)
+          .isSubsetOf("node1", "node2", "node10");
     }
   }
 
   @Test
   void publishesTheExactBytesOfAVersion3Put() {
-    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+    try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
       Map<String, byte[]> change = v3("PUT", "/shop/db", "12", "");
       String escapes = "{\\\"a\\\":\\\"\\x41\\xc3\\xa4\\u00e9\\U0001f600'\\\\n\u00c3\u00bf\\\"}";
       change.put("ETCD_WATCH_VALUE", ('"' + escapes + '"').getBytes(ISO_8859_1));
@@ -152,7 +162,7 @@ class EtcdCommandTest {
 
   @Test
   void readsAFileThatWasCopiedFromANode() {
-    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+    try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
       run(v2("set", "/shop/db", "5", "{\"_version\":1,\"a\":1}"), cluster.option())
           .assertPropagated();
       Update expected =
@@ -165,7 +175,7 @@ class EtcdCommandTest {
   void publishesDeletionsIfEnabled() {
     for (Map<String, byte[]> change :
         List.of(v3("DELETE", "/shop/db", "12", ""), v2("expire", "/shop/db", "12", ""))) {
-      try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+      try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
         run(change, cluster.option()).assertIgnored("--deletes=on");
         run(change, cluster.option(), "--deletes=on").assertPropagated();
         assertThat(FakeProductNodes.message(cluster.event()).deletion())
@@ -176,7 +186,7 @@ class EtcdCommandTest {
 
   @Test
   void publishesLongValuesAsAQuery() {
-    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+    try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
       String value = "{\"user\":\"" + "x".repeat(600) + "\"}";
       run(v3("PUT", "/shop/db", "12", value), cluster.option()).assertPropagated();
       assertThat(cluster.queries("config_updated")).hasSize(1);
@@ -184,43 +194,50 @@ class EtcdCommandTest {
   }
 
   @Test
-  void publishesNewerVersionsAfterEtcdWasRebuilt() {
-    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900)) {
-      Run run = run(v3("PUT", "/shop/db", "12", OK), cluster.option());
-      assertThat(run.out()).isEqualTo("propagated\n");
-      assertThat(run.err())
-          .contains("shop/db version 12 was published as version 912")
-          .hasLineCount(1);
-      assertThat(sent(cluster).version().number()).isEqualTo(912);
-    }
-    // In manual runs, users tend to pass the same index again.
-    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900)) {
-      assertThat(run(v2("set", "/shop/db", "1", OK), cluster.option()).out())
-          .isEqualTo("propagated\n");
-      assertThat(sent(cluster).version().number()).isEqualTo(901);
+  void ignoresAnIndexBelowTheVersionOfTheNodes() {
+    try (FakeProductNodes cluster = storing().holds("node2", 900)) {
+      run(v2("set", "/shop/db", "12", OK), cluster.option()).assertIgnored("version 900 already");
+      cluster.assertNothingSent();
     }
   }
 
-  /** {@code exec-watch} runs several commands at once. */
   @Test
-  void ignoresALateChangeOfTheSameEtcdctl() throws Exception {
-    Key key = new Key("shop", "db");
-    Update newer = Update.ofDeletion(key, 13);
-    Update older = Update.ofDeletion(key, 12);
-    LastChange.remember(temp, newer, "7@1").close();
-    assertThatThrownBy(() -> LastChange.remember(temp, older, "7@1"))
-        .isInstanceOf(RejectedException.class)
-        .hasMessage("a newer change to this key arrived first");
-    LastChange.remember(temp, newer, "7@1").close();
-    LastChange.remember(temp, older, "7@2").close(); // etcd was rebuilt.
-    LastChange.remember(temp, Update.ofDeletion(key, 5), "").close();
-    LastChange.remember(temp, Update.ofDeletion(key, 4), "").close();
+  void replacesAVersionThatHasTakenItsIndex() {
+    try (FakeProductNodes cluster = storing().holds("node2", 12)) {
+      assertThat(run(v2("set", "/shop/db", "12", OK), cluster.option()).out())
+          .isEqualTo("propagated\n");
+      assertThat(sent(cluster).version().number()).isEqualTo(13);
+    }
+  }
+
+  @Test
+  void warnsIfNoNodeConfirmsTheChange() {
+    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+      Run run = run(v2("set", "/shop/db", "12", OK), cluster.option());
+
+      assertThat(run.out()).isEqualTo("propagated\n");
+      assertThat(run.err()).contains("whether a node has stored it is unknown");
+    }
+  }
+
+  @Test
+  void readsTheLastChangeOfAnEarlierRelease() throws IOException {
+    Path file = Files.writeString(temp.resolve("db"), "7@1 13\n");
+    List<IOException> errors = new ArrayList<>();
+    try (LastChange last = new LastChange(file, errors::add)) {
+      assertThatThrownBy(() -> last.requireNotSuperseded("7@1", 12))
+          .isInstanceOf(RejectedException.class);
+      last.requireNotSuperseded("7@1", 13);
+      last.requireNotSuperseded("7@2", 12); // etcd may have been rebuilt.
+      assertThat(last.offset()).isZero();
+    }
+    assertThat(errors).isEmpty();
   }
 
   @Test
   void publishesEvenIfItCannotRememberTheChange() throws IOException {
     Path unused = Files.createFile(temp.resolve("conf")); // Not a directory.
-    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+    try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
       Run run = run(v2("set", "/shop/db", "12", OK), cluster.option());
       assertThat(run.out()).isEqualTo("propagated\n");
       assertThat(run.err()).contains("warning: cannot record this change").hasLineCount(1);
@@ -229,10 +246,8 @@ class EtcdCommandTest {
 
   @Test
   void repeatsTheQueryIfNoNodeResponds() {
-    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900).ignoresOneQuery()) {
-      assertThat(run(v3("PUT", "/shop/db", "12", OK), cluster.option()).out())
-          .isEqualTo("propagated\n");
-      assertThat(sent(cluster).version().number()).isEqualTo(912);
+    try (FakeProductNodes cluster = storing().holds("node2", 900).ignoresOneQuery()) {
+      run(v3("PUT", "/shop/db", "12", OK), cluster.option()).assertIgnored("version 900 already");
     }
   }
 
@@ -241,17 +256,15 @@ class EtcdCommandTest {
    * number lower than their own.
    */
   @Test
-  void waitsAsLongAsSerfIfAllAskedNodesSeemToHaveOnlySerf() throws IOException {
+  void asksNodesThatSeemToHaveOnlySerf() throws IOException {
     String known =
         "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false,\"silent_until\":9999999999999}";
     Files.writeString(
         Files.createDirectories(temp.resolve("conf/.serf-handler")).resolve("nodes.json"),
         "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s}}"
             .formatted(known));
-    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900)) {
-      assertThat(run(v3("PUT", "/blog/db", "12", OK), cluster.option()).out())
-          .isEqualTo("propagated\n");
-      assertThat(cluster.queries("config_status").get(0).field("Timeout")).isEqualTo(0L);
+    try (FakeProductNodes cluster = storing().holds("node2", 900)) {
+      run(v3("PUT", "/blog/db", "12", OK), cluster.option()).assertIgnored("version 900 already");
     }
   }
 
@@ -259,13 +272,13 @@ class EtcdCommandTest {
   void doesNotPublishUnchangedValues() {
     Update held = Update.of(new Key("shop", "db"), 1, ValueFormat.JSON.parse(OK.getBytes(UTF_8)));
     String hash = held.version().sha256();
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = storing()) {
       cluster.key("node2", FakeProductNodes.status(900, hash, "", Optional.empty()));
       run(v3("PUT", "/shop/db", "12", OK), cluster.option())
           .assertIgnored("\"/shop/db\"", "the nodes have version 900 already");
       cluster.assertNothingSent();
     }
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = storing()) {
       cluster.holdsInFirstFormat("node2", 900, hash.substring(0, 16));
       run(v3("PUT", "/shop/db", "12", OK), cluster.option())
           .assertIgnored("\"/shop/db\"", "the nodes have version 900 already");
@@ -274,7 +287,7 @@ class EtcdCommandTest {
 
   @Test
   void ignoresValuesThatCannotBePublished() {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = storing()) {
       String secret = "hunter2";
       Map<String, byte[]> unquoted = v3("PUT", "/shop/db", "1", "{}");
       unquoted.put("ETCD_WATCH_VALUE", "\"\\x\"".getBytes(ISO_8859_1));
@@ -315,7 +328,7 @@ class EtcdCommandTest {
 
   @Test
   void mapsKeysByTheirPattern() {
-    try (FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1")) {
+    try (FakeProductNodes cluster = storing().doesNotHold("node1")) {
       run(v2("set", "/config/shop/db", "12", OK), "--keys=/config/PRODUCT/KEY", cluster.option())
           .assertPropagated();
       assertThat(sent(cluster)).hasToString("shop/db version 12");
@@ -326,7 +339,7 @@ class EtcdCommandTest {
   void signsIfThereIsAKey() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(temp.resolve("key"), pair.text());
-    try (FakeProductNodes cluster = new FakeProductNodes().holds("node1", 20)) {
+    try (FakeProductNodes cluster = storing().holds("node1", 20)) {
       Run run =
           run(
               v2("set", "/shop/db", "12", OK),
@@ -348,7 +361,7 @@ class EtcdCommandTest {
     Path key = Files.writeString(temp.resolve("key"), SigningKey.generate("ops").text());
     Optional<String> identity = ClusterIdentity.of("production").known();
     ConfigStatus status = new ConfigStatus(List.of(), false, Optional.empty(), identity, false);
-    try (FakeProductNodes cluster = new FakeProductNodes().status("node2", status)) {
+    try (FakeProductNodes cluster = storing().status("node2", status)) {
       run(v2("set", "/shop/db", "12", OK), cluster.option(), "--signing-key=" + key)
           .assertPropagated();
       assertThat(sent(cluster).signature().orElseThrow()).startsWith(identity.orElseThrow());
@@ -363,7 +376,7 @@ class EtcdCommandTest {
   void signsWithoutAClusterIdentityIfNoneIsKnown() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(temp.resolve("key"), pair.text());
-    try (FakeProductNodes cluster = new FakeProductNodes().holds("node1", 11)) {
+    try (FakeProductNodes cluster = storing().holds("node1", 11)) {
       String[] keys = {"--signing-key=" + key, "--trusted=" + pair.publicKey().text()};
       run(v2("set", "/shop/db", "12", OK), cluster.option(), keys[0], keys[1]).assertPropagated();
       assertThat(sent(cluster).signature().orElseThrow()).hasSize(86);
@@ -374,7 +387,7 @@ class EtcdCommandTest {
   void failsIfALongValueCannotBeStoredForThePeers() throws IOException {
     Path unused = Files.createFile(temp.resolve("conf")); // Not a directory.
     String value = "{\"user\":\"" + "x".repeat(2000) + "\"}";
-    try (FakeProductNodes cluster = new FakeProductNodes().servingPeers()) {
+    try (FakeProductNodes cluster = storing().servingPeers()) {
       run(v3("PUT", "/shop/db", "12", value), cluster.option())
           .assertFailed("; retrying for ", "cannot publish shop/db version 12 within ", "/conf");
       cluster.assertNothingSent();
@@ -383,7 +396,7 @@ class EtcdCommandTest {
 
   @Test
   void reportsAChangeThatNoNodeStoresAsIgnored() {
-    try (FakeProductNodes cluster = new FakeProductNodes()) {
+    try (FakeProductNodes cluster = storing()) {
       Run run = run(v2("set", "/shopp/db", "12", OK), cluster.option());
       run.assertIgnored("did you mean shop?");
     }

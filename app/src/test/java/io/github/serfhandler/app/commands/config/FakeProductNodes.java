@@ -143,7 +143,7 @@ public final class FakeProductNodes implements AutoCloseable {
   }
 
   /** Sets the response of a node to a query. */
-  FakeProductNodes answer(String query, String node, String text) {
+  public FakeProductNodes answer(String query, String node, String text) {
     return answer(query, node, text.getBytes(StandardCharsets.UTF_8));
   }
 

@@ -1,0 +1,136 @@
+package io.github.serfhandler.app.commands;
+
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.commands.config.ProductNodes.Answers;
+import io.github.serfhandler.app.commands.config.StorageCheck;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.config.ConfigStatus;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.problem.legacy.ResponseToken;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Delivers an etcd change with at most two messages to each node, because each message may start
+ * {@code event} there. Not thread-safe.
+ *
+ * <p>With three nodes, two report their version, all receive the event, and the third confirms it.
+ * The confirming query contains the update, since Serf may deliver it before the event. If the
+ * product has no spare node, or the update is too long for an event, one query both delivers and
+ * confirms it. Further queries follow only if nodes stay silent or reject the update.
+ */
+record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries queries) {
+  private static final int MAX_QUERIED_NODES = 3;
+
+  /** Asks some nodes of the product for their version of a key. */
+  Answers ask(Key key) {
+    List<String> nodes = candidates(key, Set.of());
+    List<String> sample = first(Math.max(1, nodes.size() - 1), nodes);
+    Map<String, Payload> responses =
+        queries.send(Queries.Config.STATUS.request(key.toString()).filterNodes(sample), sample);
+    SortedMap<String, ConfigStatus> statuses = new TreeMap<>();
+    responses.forEach(
+        (node, response) ->
+            Queries.Config.STATUS.response(node, response).ifPresent(it -> statuses.put(node, it)));
+    SortedSet<String> silent = new TreeSet<>(sample);
+    silent.removeAll(responses.keySet());
+    Answers answers = new Answers(statuses, new TreeMap<>(), new TreeMap<>(), silent);
+    if (statuses.isEmpty() || statuses.size() < responses.size()) {
+      // This query is repeated for silent nodes, and translated for earlier releases.
+      answers = cluster.ask(key, cluster.of(key.product()), Duration.ZERO);
+      answers.statuses().keySet().forEach(queries::responded);
+    }
+    return cluster.withUntagged(key, answers);
+  }
+
+  /**
+   * Sends an update, and waits until a node has stored it. Warns if that remains unknown.
+   *
+   * @param before the result of {@link #ask}
+   * @throws RejectedException if the nodes reject the update
+   */
+  void send(Update update, Answers before) throws InterruptedException {
+    Key key = update.key();
+    Publisher.Limits limits = Factories.limits(invocation.settings());
+    String name = Publisher.nameOf(update);
+    Payload payload = Payload.of(ConfigMessage.of(update));
+    Set<String> asked = before.statuses().keySet();
+    StorageCheck storage =
+        new StorageCheck(invocation, cluster, key, before, /* knowsVersion= */ true);
+    if (asked.isEmpty() || payload.size() > limits.roomInQuery(name, cluster.self())) {
+      if (cluster.send(update).way() == Publisher.Transport.ANNOUNCED || storage.confirm(update)) {
+        storage.warnIfOnlyEphemeral(update);
+      }
+      return;
+    }
+
+    QueryRequest.Builder query = QueryRequest.builder(name).payload(payload);
+    // Serf replays only events to a failed node that returns.
+    boolean hasSpareNode =
+        !asked.containsAll(cluster.of(key.product()))
+            || !cluster.failed(List.of(key.product())).isEmpty();
+    boolean isEvent = hasSpareNode && payload.size() <= limits.roomInEvent(name);
+    SortedMap<String, Payload> responses = new TreeMap<>();
+    if (isEvent) {
+      Publisher.Message unused = cluster.send(update);
+      List<String> others = first(MAX_QUERIED_NODES, candidates(key, asked));
+      responses.putAll(queries.send(limitedTo(others, query), others));
+    }
+    if (!isConfirmed(responses)) {
+      responses.putAll(queries.send(isEvent ? limitedTo(asked, query) : query, asked));
+    }
+
+    if (isConfirmed(responses)) {
+      storage.warnIfOnlyEphemeral(update);
+    } else if (responses.keySet().containsAll(asked)) {
+      Map.Entry<String, Payload> refusal = responses.entrySet().iterator().next();
+      String reason = refusal.getKey() + ": " + refusal.getValue().text();
+      throw new RejectedException("no node has stored it; " + SafeText.replace(reason, ' '));
+    } else {
+      Publisher.Message unused = cluster.send(update); // The query may have been lost.
+      invocation.warn(update + " was sent, but whether a node has stored it is unknown");
+    }
+  }
+
+  private static boolean isConfirmed(Map<String, Payload> responses) {
+    return responses.containsValue(Payload.ofText(ResponseToken.OK));
+  }
+
+  private static QueryRequest.Builder limitedTo(
+      Collection<String> nodes, QueryRequest.Builder query) {
+    boolean hasRoom = QueryRequest.hasRoom(query.build().payload(), nodes);
+    return query.filterNodes(hasRoom ? nodes : List.of());
+  }
+
+  /** Returns the nodes to query in random order, but the permanent ones first. */
+  private List<String> candidates(Key key, Set<String> excluded) {
+    List<String> nodes = new ArrayList<>(cluster.of(key.product()));
+    nodes.removeIf(node -> excluded.contains(node) || !queries.mayRespond(node));
+    Collections.shuffle(nodes);
+    nodes.sort(Comparator.comparing(cluster::isEphemeral));
+    return nodes;
+  }
+
+  private static List<String> first(int count, List<String> nodes) {
+    return nodes.stream().limit(Math.min(count, MAX_QUERIED_NODES)).toList();
+  }
+}

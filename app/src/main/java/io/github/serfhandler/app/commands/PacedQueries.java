@@ -1,0 +1,88 @@
+package io.github.serfhandler.app.commands;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.files.Directories;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+
+/**
+ * Sends the queries of concurrent {@code etcd} commands no faster than the nodes respond.
+ * Immutable.
+ *
+ * <p>Serf runs one event handler at a time, so a hundred simultaneous queries would time out, and
+ * repeating them as {@link ClusterQuery} does would lengthen the queue. Instead, a query waits for
+ * one of a few file locks, is sent once, and has a long timeout. A node that stays silent, such as
+ * one that only runs cron, is remembered, so that it does not delay every change.
+ *
+ * @param folder holds the locks and the markers of silent nodes for one product
+ * @param errors receives failures to use the folder, which do not prevent a query
+ */
+record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors) {
+  private static final int MAX_CONCURRENT = 4;
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration SILENCE_EXPIRY = Duration.ofHours(1);
+
+  /** Returns the responses by node, without those of busy nodes. */
+  Map<String, Payload> send(QueryRequest.Builder query, Collection<String> expected) {
+    Map<String, Payload> responses = null;
+    try (FileChannel locks = open(folder.resolve(".queries"))) {
+      int slot = ThreadLocalRandom.current().nextInt(MAX_CONCURRENT);
+      FileLock unused = locks.lock(slot, 1, /* shared= */ false);
+      // Other commands may have found silent nodes in the meantime.
+      Collection<String> awaited = expected.stream().filter(this::mayRespond).toList();
+      responses = query(query, awaited);
+      for (String node : awaited) {
+        if (!responses.containsKey(node)) {
+          Files.deleteIfExists(marker(node));
+          open(marker(node)).close();
+        }
+      }
+    } catch (IOException e) {
+      errors.accept(e);
+      responses = responses == null ? query(query, expected) : responses;
+    }
+    responses.values().removeIf(ClusterQuery::isBusy);
+    return responses;
+  }
+
+  private Map<String, Payload> query(QueryRequest.Builder query, Collection<String> nodes) {
+    QueryRequest request = query.expect(nodes).timeout(TIMEOUT).build();
+    return new TreeMap<>(nodes.isEmpty() ? Map.of() : client.query(request).answers());
+  }
+
+  /** Returns false if a node has recently ignored a query. */
+  boolean mayRespond(String node) {
+    long age = System.currentTimeMillis() - marker(node).toFile().lastModified();
+    return Math.abs(age) > SILENCE_EXPIRY.toMillis();
+  }
+
+  /** Forgets the silence of a node that has responded to some other query. */
+  void responded(String node) {
+    boolean unused = marker(node).toFile().delete();
+  }
+
+  private Path marker(String node) {
+    return folder.resolve(".silent-" + URLEncoder.encode(node, UTF_8));
+  }
+
+  private static FileChannel open(Path file) throws IOException {
+    return Directories.open(file, "rw-------", Set.of(WRITE));
+  }
+}
