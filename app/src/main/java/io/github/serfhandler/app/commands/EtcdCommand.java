@@ -16,6 +16,7 @@ import io.github.serfhandler.client.SerfCommandException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
@@ -178,7 +179,7 @@ final class EtcdCommand implements Command.Work {
               + (isSame ? "" : "; to replace it, restart etcdctl and set the key again"));
     }
     // etcd uses an index only once, so other content with this number is not a later etcd change.
-    return number == stored && !isSame ? number + 1 : number;
+    return isSame ? number : NextVersion.FIRST.above(stored).atLeast(number).number();
   }
 
   /** Rejects a change that a purge has overtaken, although its index may exceed the deletion's. */
