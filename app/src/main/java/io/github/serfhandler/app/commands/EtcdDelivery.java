@@ -28,6 +28,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Delivers an etcd change with at most two messages to each node, because each message may start
@@ -90,13 +91,16 @@ record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries qu
             || !cluster.failed(List.of(key.product())).isEmpty();
     boolean isEvent = hasSpareNode && payload.size() <= limits.roomInEvent(name);
     SortedMap<String, Payload> responses = new TreeMap<>();
+    List<String> others = candidates(key, asked);
     if (isEvent) {
       Publisher.Message unused = cluster.send(update);
-      List<String> others = first(MAX_QUERIED_NODES, candidates(key, asked));
-      responses.putAll(queries.send(limitedTo(others, query), others));
-    }
-    if (!isConfirmed(responses)) {
-      responses.putAll(queries.send(isEvent ? limitedTo(asked, query) : query, asked));
+      responses.putAll(confirm(query, first(MAX_QUERIED_NODES, others)));
+      if (!isConfirmed(responses)) {
+        responses.putAll(confirm(query, asked));
+      }
+    } else {
+      responses.putAll(
+          queries.send(query, Stream.concat(asked.stream(), others.stream()).toList()));
     }
 
     if (isConfirmed(responses)) {
@@ -115,10 +119,9 @@ record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries qu
     return responses.containsValue(Payload.ofText(ResponseToken.OK));
   }
 
-  private static QueryRequest.Builder limitedTo(
-      Collection<String> nodes, QueryRequest.Builder query) {
+  private Map<String, Payload> confirm(QueryRequest.Builder query, Collection<String> nodes) {
     boolean hasRoom = QueryRequest.hasRoom(query.build().payload(), nodes);
-    return query.filterNodes(hasRoom ? nodes : List.of());
+    return queries.send(query.filterNodes(hasRoom ? nodes : List.of()), nodes);
   }
 
   /** Returns the nodes to query in random order, but the permanent ones first. */

@@ -28,14 +28,16 @@ import java.util.function.Consumer;
  *
  * <p>Serf runs one event handler at a time, so a hundred simultaneous queries would time out, and
  * repeating them as {@link ClusterQuery} does would lengthen the queue. Instead, a query waits for
- * one of a few file locks, is sent once, and has a long timeout. A node that stays silent, such as
- * one that only runs cron, is remembered, so that it does not delay every change.
+ * one of a few file locks, has a long timeout, and is repeated only for nodes whose Serf agent has
+ * not acknowledged it. A node that stays silent, such as one that only runs cron, is remembered, so
+ * that it does not delay every change.
  *
  * @param folder holds the locks and the markers of silent nodes for one product
  * @param errors receives failures to use the folder, which do not prevent a query
  */
 record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors) {
   private static final int MAX_CONCURRENT = 4;
+  private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
   private static final Duration SILENCE_EXPIRY = Duration.ofHours(1);
 
@@ -63,7 +65,8 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
   }
 
   private Map<String, Payload> query(QueryRequest.Builder query, Collection<String> nodes) {
-    QueryRequest request = query.expect(nodes).timeout(TIMEOUT).build();
+    QueryRequest request =
+        query.expect(nodes).timeout(TIMEOUT).requestAck(true).repeatAfter(ACK_TIMEOUT).build();
     return new TreeMap<>(nodes.isEmpty() ? Map.of() : client.query(request).answers());
   }
 
