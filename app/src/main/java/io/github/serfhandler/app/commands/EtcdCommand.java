@@ -15,6 +15,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfCommandException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
+import io.github.serfhandler.config.ConfigStatus;
+import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.PurgeMarker;
@@ -33,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * {@code etcd}: publishes one etcd change. {@code etcdctl} runs this command for each change and
@@ -40,9 +43,10 @@ import java.util.function.Supplier;
  * transient error, such as a full disk, the command retries and fails only at the timeout.
  *
  * <p>Commands run in any order, possibly on several machines, so the version number is etcd's
- * index, and a change that is lower than the nodes' version is stale. The exception is a version
- * that the nodes stored before {@code etcdctl} started, as after a rebuild of etcd. That version
- * becomes the key's offset: after version 900, the indices 5 and 7 are published as 905 and 907.
+ * index, and a change that is lower than the nodes' version is stale. There are two exceptions: a
+ * version from before the start of {@code etcdctl}, as after a rebuild of etcd, and an operator's
+ * version from before the change. Such a version becomes the key's offset: after version 900, the
+ * indices 5 and 7 are published as 905 and 907.
  */
 final class EtcdCommand implements Command.Work {
   private static final String UNRECORDED =
@@ -132,16 +136,9 @@ final class EtcdCommand implements Command.Work {
           new EtcdDelivery(invocation, cluster, new PacedQueries(client, folder, errors));
       Answers answers = delivery.ask(key).knowing(Optional.of(update.version()));
       Optional<Version> newest = answers.newest(key, Factories.trust(settings));
-      long storedAt = storedAt(newest, answers);
-      boolean isForeignDeletion =
-          newest
-              .filter(it -> it.deleted() && it.number() != last.offset() + last.index())
-              .isPresent();
-      if (isForeignDeletion && storedAt > watcher.reportedAt()) {
-        requireNotPurged(key, watcher, delivery, settings);
-      }
-      Update numbered =
-          update.withNumber(number(update.version(), newest, storedAt, watcher, last));
+      long offset = offset(update, newest, answers, watcher, last, delivery);
+      last.save(watcher.id(), index, offset);
+      Update numbered = update.withNumber(number(update.version(), offset, newest));
       Update signed = sign(numbered, answers, cluster, settings);
       try {
         delivery.send(signed, answers);
@@ -151,24 +148,40 @@ final class EtcdCommand implements Command.Work {
       }
       if (numbered.version().number() != last.offset() + index) {
         invocation.report(
-            "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
+            "%s was published as %s, because the nodes had a newer version"
                 .formatted(update, numbered.version()));
       }
     }
   }
 
-  /** Chooses and records the version number of a change, or rejects the change as stale. */
-  private static long number(
-      Version change,
+  /** Returns the key's offset, which rises if the nodes' version is higher but earlier. */
+  private static long offset(
+      Update update,
       Optional<Version> newest,
-      long storedAt,
+      Answers answers,
       EtcdWatcher watcher,
-      LastChange last) {
+      LastChange last,
+      EtcdDelivery delivery) {
     long stored = newest.map(Version::number).orElse(-1L);
-    boolean isRebuilt =
-        stored > last.offset() + change.number() && storedAt < watcher.watchesSince();
-    long offset = isRebuilt ? stored : last.offset();
-    last.save(watcher.id(), change.number(), offset);
+    long number = last.offset() + update.version().number();
+    long storedAt = holders(newest, answers).mapToLong(KeyStatus::time).min().orElse(0);
+    if (storedAt < watcher.watchesSince()) {
+      return stored > number ? stored : last.offset();
+    }
+    if (watcher.id().isEmpty() || holders(newest, answers).anyMatch(KeyStatus::fromStore)) {
+      return last.offset();
+    }
+    boolean isEarlier = storedAt < watcher.reportedAt();
+    boolean rises = isEarlier && stored > number && watcher.watchesSince() > 0;
+    if (rises || (!isEarlier && newest.filter(Version::deleted).isPresent())) {
+      requireNotPurged(delivery.ask(PurgeMarker.keyFor(update.key())), number, watcher);
+    }
+    return rises ? stored : last.offset();
+  }
+
+  /** Returns the version number of a change, or rejects the change as stale. */
+  private static long number(Version change, long offset, Optional<Version> newest) {
+    long stored = newest.map(Version::number).orElse(-1L);
     long number = offset + change.number();
     boolean isSame = newest.filter(change::hasContentOf).isPresent();
     if (number < stored) {
@@ -182,25 +195,22 @@ final class EtcdCommand implements Command.Work {
     return isSame ? number : NextVersion.FIRST.above(stored).atLeast(number).number();
   }
 
-  /** Rejects a change that a purge has overtaken, although its index may exceed the deletion's. */
-  private static void requireNotPurged(
-      Key key, EtcdWatcher watcher, EtcdDelivery delivery, Settings settings) {
-    Key marker = PurgeMarker.keyFor(key);
-    Answers answers = delivery.ask(marker);
-    if (storedAt(answers.newest(marker, Factories.trust(settings)), answers)
-        > watcher.reportedAt()) {
-      throw new RejectedException("the key was purged after this change");
+  /** Rejects a change that may precede a purge, even if a slow etcdctl has reported it later. */
+  private static void requireNotPurged(Answers markers, long number, EtcdWatcher watcher) {
+    for (ConfigStatus status : markers.statuses().values()) {
+      KeyStatus marker = status.key().orElse(KeyStatus.NONE);
+      boolean covers = number < marker.version().map(Version::number).orElse(0L);
+      if (marker.time() > (covers ? watcher.watchesSince() : watcher.reportedAt())) {
+        throw new RejectedException(
+            "the key was purged; to publish it, restart etcdctl and set the key again");
+      }
     }
   }
 
-  /** Returns when the first node stored a version, in epoch milliseconds; 0 if that is unknown. */
-  private static long storedAt(Optional<Version> version, Answers answers) {
+  private static Stream<KeyStatus> holders(Optional<Version> version, Answers answers) {
     return answers.statuses().values().stream()
         .flatMap(status -> status.key().stream())
-        .filter(status -> status.version().equals(version))
-        .mapToLong(status -> status.time())
-        .min()
-        .orElse(0);
+        .filter(status -> status.version().equals(version));
   }
 
   /** Signs an update. Fails if the settings would make the nodes reject every change. */

@@ -73,7 +73,8 @@ record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries qu
     Key key = update.key();
     Publisher.Limits limits = Factories.limits(invocation.settings());
     String name = Publisher.nameOf(update);
-    Payload payload = Payload.of(ConfigMessage.of(update));
+    Payload payload =
+        Payload.of(ConfigMessage.of(update, /* wantsAnswer= */ true, /* fromStore= */ true));
     Set<String> asked = before.statuses().keySet();
     StorageCheck storage =
         new StorageCheck(invocation, cluster, key, before, /* knowsVersion= */ true);
@@ -93,7 +94,7 @@ record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries qu
     SortedMap<String, Payload> responses = new TreeMap<>();
     List<String> others = candidates(key, asked);
     if (isEvent) {
-      Publisher.Message unused = cluster.send(update);
+      queries.client().event(name, payload);
       responses.putAll(confirm(query, first(MAX_QUERIED_NODES, others)));
       if (!isConfirmed(responses)) {
         responses.putAll(confirm(query, asked));

@@ -10,7 +10,6 @@ import io.github.serfhandler.files.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -35,7 +34,7 @@ final class LastChange implements AutoCloseable {
     this.errors = errors;
     try {
       channel = Directories.open(file, "rw-------", Set.of(READ, WRITE));
-      FileLock unused = channel.lock();
+      PacedQueries.awaitLock(channel, 1);
       ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
       int length = Math.max(0, channel.read(bytes, 0));
       String[] fields = new String(bytes.array(), 0, length, US_ASCII).split("[ \n]", -1);
@@ -47,10 +46,6 @@ final class LastChange implements AutoCloseable {
     } catch (IOException e) {
       errors.accept(e);
     }
-  }
-
-  long index() {
-    return index;
   }
 
   long offset() {

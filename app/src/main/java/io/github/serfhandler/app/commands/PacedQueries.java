@@ -11,7 +11,6 @@ import io.github.serfhandler.files.Directories;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +18,8 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -37,6 +37,8 @@ import java.util.function.Consumer;
  */
 record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors) {
   private static final int MAX_CONCURRENT = 4;
+  private static final long LOCK_TIMEOUT_MILLIS = 120_000;
+  private static final long LOCK_POLL_MILLIS = 200;
   private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
   private static final Duration SILENCE_EXPIRY = Duration.ofHours(1);
@@ -45,8 +47,7 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
   Map<String, Payload> send(QueryRequest.Builder query, Collection<String> expected) {
     Map<String, Payload> responses = null;
     try (FileChannel locks = open(folder.resolve(".queries"))) {
-      int slot = ThreadLocalRandom.current().nextInt(MAX_CONCURRENT);
-      FileLock unused = locks.lock(slot, 1, /* shared= */ false);
+      awaitLock(locks, MAX_CONCURRENT);
       // Other commands may have found silent nodes in the meantime.
       Collection<String> awaited = expected.stream().filter(this::mayRespond).toList();
       responses = query(query, awaited);
@@ -62,6 +63,21 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
     }
     responses.values().removeIf(ClusterQuery::isBusy);
     return responses;
+  }
+
+  /**
+   * Locks one of the first bytes of a file. Returns without a lock after two minutes, so that a
+   * stopped command cannot block the others. It polls slowly, because hundreds may be waiting.
+   */
+  static void awaitLock(FileChannel file, int bytes) throws IOException {
+    for (long waited = 0; waited < LOCK_TIMEOUT_MILLIS; waited += LOCK_POLL_MILLIS) {
+      for (int position = 0; position < bytes; position++) {
+        if (file.tryLock(position, 1, /* shared= */ false) != null) {
+          return;
+        }
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOCK_POLL_MILLIS));
+    }
   }
 
   private Map<String, Payload> query(QueryRequest.Builder query, Collection<String> nodes) {

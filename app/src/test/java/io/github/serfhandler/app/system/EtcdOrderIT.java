@@ -133,6 +133,12 @@ class EtcdOrderIT {
     return index(etcd.ctlV2("-o", "json", "rm", "/p/" + key));
   }
 
+  private void purge() {
+    PackagedProgram purge =
+        programs.run("config", "delete", "p/db", "--purge", Waiting.PATIENT, rpcOption());
+    assertThat(purge.status()).isZero();
+  }
+
   private static long index(String response) {
     return JsonValue.parse(response).required("node").required("modifiedIndex").asLong();
   }
@@ -208,10 +214,12 @@ class EtcdOrderIT {
     startEventNodes("a");
     Watcher fast = watch();
     Watcher slow = watch();
+    PackagedProgram unused = slow.etcdctl.signal("STOP");
     long older = set("db", "old");
     long newer = set("db", "new");
     assertThat(fast.run(newer)).isEqualTo("propagated");
     assertThat(temp.resolve("a.starts")).content().hasLineCount(2);
+    unused = slow.etcdctl.signal("CONT");
     Watcher replaying = watch("--after-index=" + (older - 1));
 
     for (Watcher watcher : List.of(fast, slow, replaying)) {
@@ -244,6 +252,37 @@ class EtcdOrderIT {
   }
 
   @Test
+  void onlyALaterChangeReplacesTheHigherVersionOfAnOperator() throws IOException {
+    startEventNodes("a");
+    Watcher watcher = watch();
+    long earlier = set("db", "earlier");
+    Path unused = watcher.awaitGate(earlier);
+    nodes
+        .get(0)
+        .event("config_updated", "{\"p\":\"p\",\"k\":\"db\",\"v\":900,\"c\":{\"a\":\"fix\"}}");
+    awaitValue("db", "fix");
+
+    assertThat(watcher.run(earlier)).isEqualTo("ignored");
+    assertThat(watcher.run(set("db", "later"))).isEqualTo("propagated");
+    awaitValue("db", "later");
+  }
+
+  @Test
+  void aStoppedWatcherDoesNotBringAPurgedValueBack() throws IOException {
+    startEventNodes("a");
+    Watcher stopped = watch();
+    Watcher running = watch();
+    PackagedProgram unused = stopped.etcdctl.signal("STOP");
+    long index = set("db", "hunter2");
+    assertThat(running.run(index)).isEqualTo("propagated");
+    purge();
+    unused = stopped.etcdctl.signal("CONT");
+
+    assertThat(stopped.run(index)).isEqualTo("ignored");
+    assertThat(files("db")).noneMatch(Files::exists);
+  }
+
+  @Test
   void aPurgeStopsEarlierChangesButNotLaterOnes() throws IOException {
     startEventNodes("a");
     Watcher watcher = watch();
@@ -251,11 +290,7 @@ class EtcdOrderIT {
     long atDeletion = set("db", "hunter2");
     long aboveDeletion = set("db", "hunter2");
     Path unused = watcher.awaitGate(aboveDeletion);
-    assertThat(
-            programs
-                .run("config", "delete", "p/db", "--purge", Waiting.PATIENT, rpcOption())
-                .status())
-        .isZero();
+    purge();
 
     assertThat(watcher.run(atDeletion)).isEqualTo("ignored");
     assertThat(watcher.run(aboveDeletion)).isEqualTo("ignored");
