@@ -41,6 +41,7 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
   private static final long LOCK_POLL_MILLIS = 200;
   private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
+  private static final long MAX_EXTRA_SECONDS = 60;
   private static final Duration SILENCE_EXPIRY = Duration.ofHours(1);
 
   /** Returns the responses by node, without those of busy nodes. */
@@ -82,8 +83,19 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
 
   private Map<String, Payload> query(QueryRequest.Builder query, Collection<String> nodes) {
     QueryRequest request =
-        query.expect(nodes).timeout(TIMEOUT).requestAck(true).repeatAfter(ACK_TIMEOUT).build();
+        query.expect(nodes).timeout(timeout()).requestAck(true).repeatAfter(ACK_TIMEOUT).build();
     return new TreeMap<>(nodes.isEmpty() ? Map.of() : client.query(request).answers());
+  }
+
+  /** Returns a timeout that grows while many starting commands slow a node on this machine down. */
+  private static Duration timeout() {
+    try {
+      // See proc(5): three averages, then RUNNABLE/ALL threads.
+      String runnable = Files.readString(Path.of("/proc/loadavg")).split("[ /]", -1)[3];
+      return TIMEOUT.plusSeconds(Math.min(MAX_EXTRA_SECONDS, Long.parseLong(runnable)));
+    } catch (IOException e) {
+      return TIMEOUT;
+    }
   }
 
   /** Returns false if a node has recently ignored a query. */
