@@ -81,7 +81,7 @@ public final class KeyValues implements AutoCloseable {
 
   /** Adds the endpoints to a server. */
   public void addTo(HttpServer server) {
-    server.route("GET", "/v1/kv/", this::get);
+    server.route("GET", "/v1/kv/", request -> view.loaded().thenCompose(unused -> get(request)));
     server.route("PUT", "/v1/kv/", Update.MAX_FILE_BYTES, writer::put);
     server.route("DELETE", "/v1/kv/", writer::delete);
   }

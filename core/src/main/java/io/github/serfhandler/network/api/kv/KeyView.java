@@ -128,8 +128,7 @@ public final class KeyView implements AutoCloseable {
   /** The products that decided the names and the visibility of all keys in the table. */
   private List<Object> scope = List.of();
 
-  /** Whether the initial scan of the files has finished. */
-  private volatile boolean isLoaded;
+  private final CompletableFuture<Void> firstScan = new CompletableFuture<>();
 
   /**
    * Creates the view and starts the thread that scans for changes.
@@ -301,9 +300,16 @@ public final class KeyView implements AutoCloseable {
     return disabledReads;
   }
 
+  /** Completes when {@link #table} is available, or after a few seconds. */
+  CompletableFuture<Void> loaded() {
+    return isEnabled
+        ? firstScan.copy().completeOnTimeout(null, MAX_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+        : CompletableFuture.completedFuture(null);
+  }
+
   /** Returns the latest table, which may lack a recent write. */
   KeyTable table() {
-    if (isEnabled && !isLoaded) {
+    if (isEnabled && !firstScan.isDone()) {
       // With a 404, clients would assume that all keys were deleted.
       throw new HttpException(500, "the configuration is still loading; try again");
     }
@@ -424,7 +430,7 @@ public final class KeyView implements AutoCloseable {
     logProblems(batch.refreshed.problems());
     if (isEnabled) {
       updatePairs(batch);
-      isLoaded = true;
+      firstScan.complete(null);
       writes.forEach(written::remove);
       writes.forEach(one -> one.shown.complete(null));
     }
@@ -554,7 +560,7 @@ public final class KeyView implements AutoCloseable {
     }
     KeyTable before = table;
     // The first update also deletes the saved names whose keys are gone.
-    table = isLoaded ? indexes.update(all, batch.names) : indexes.update(all);
+    table = firstScan.isDone() ? indexes.update(all, batch.names) : indexes.update(all);
     if (table.last() == before.last() || watches.isEmpty()) {
       return;
     }
