@@ -190,7 +190,7 @@ public final class Directories {
 
   /** Calls fsync on a directory, which makes its new entries durable. */
   @SuppressWarnings("try") // The body does not reference the access.
-  static void sync(Path directory) throws IOException {
+  public static void sync(Path directory) throws IOException {
     try (DiskAccess access = DiskAccess.beginSync(directory);
         FileChannel channel = FileChannel.open(directory.resolve("."), StandardOpenOption.READ)) {
       channel.force(true);

@@ -10,6 +10,7 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.sync.PeerSecret;
+import io.github.serfhandler.files.Directories;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -82,6 +83,7 @@ final class KeygenCommand {
       try {
         Channels.newOutputStream(channel).write(text.getBytes(StandardCharsets.UTF_8));
         channel.force(true);
+        Directories.sync(file.toAbsolutePath().resolveSibling("."));
       } catch (IOException e) {
         Files.delete(file); // Otherwise the next attempt would fail because the file exists.
         throw e;
