@@ -242,6 +242,7 @@ public final class WhyCommand {
           new WhyMissing(
                   snapshot,
                   ClusterReport.knownNodes(settings),
+                  DaemonlessNode.isRecognised(settings),
                   nodes -> ClusterReport.reasons(settings, client, nodes),
                   name -> LocalInstance.reason(agent, name))
               .explain(wanted, node);

@@ -37,6 +37,7 @@ import java.util.stream.Collectors;
 record WhyMissing(
     Snapshot snapshot,
     KnownNodes known,
+    boolean isDaemonless,
     Function<Set<String>, DownReasons> ask,
     UnaryOperator<String> ownReason) {
 
@@ -133,9 +134,13 @@ record WhyMissing(
 
   /** Returns whether a node that may run serf-handler has not responded. */
   private boolean isSilent(DownReasons answers, String node) {
+    boolean hasRecord =
+        snapshot.node(node).filter(one -> one.tags().containsKey(Node.RECORD)).isPresent();
+    // Without a daemon, this node keeps no list of nodes, so none of them is new to it.
+    boolean isNew = !known.nodes().containsKey(node) && (hasRecord || !isDaemonless);
     return !node.equals(snapshot.self())
         && !answers.byNode().containsKey(node)
-        && (known.hasHandler(node) || !known.nodes().containsKey(node));
+        && (known.hasHandler(node) || isNew);
   }
 
   private static String truncated(DownReasons answers, Set<String> nodes) {
