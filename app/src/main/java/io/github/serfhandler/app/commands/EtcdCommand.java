@@ -134,11 +134,18 @@ final class EtcdCommand implements Command.Work {
       ProductNodes cluster = new ProductNodes(client, invocation);
       EtcdDelivery delivery =
           new EtcdDelivery(invocation, cluster, new PacedQueries(client, folder, errors));
+      long base = watcher.id().isEmpty() ? 0 : last.offset();
+      last.save(watcher.id(), index, base); // An ignored change also supersedes earlier ones.
+      if (delivery.hasOnlyOneEventNode(key)) {
+        delivery.sendAhead(sign(update.withNumber(base + index), Answers.NONE, cluster, settings));
+      }
       Answers answers = delivery.ask(key).knowing(Optional.of(update.version()));
       Optional<Version> newest = answers.newest(key, Factories.trust(settings));
-      long offset = offset(update, newest, answers, watcher, last, delivery);
-      last.save(watcher.id(), index, offset);
-      Update numbered = update.withNumber(number(update.version(), offset, newest));
+      long offset = offset(update, newest, answers, watcher, base, delivery);
+      Update numbered = update.withNumber(number(update.version(), offset, newest, answers));
+      // After a jump over staged numbers, the next index must not appear stale.
+      long used = numbered.version().number() - index;
+      last.save(watcher.id(), index, used > offset + 1 ? used : offset);
       Update signed = sign(numbered, answers, cluster, settings);
       try {
         delivery.send(signed, answers);
@@ -146,9 +153,9 @@ final class EtcdCommand implements Command.Work {
         // An exit status of 1 would stop etcdctl, and with it the changes of all other products.
         throw new RejectedException(String.valueOf(e.getMessage()));
       }
-      if (numbered.version().number() != last.offset() + index) {
+      if (used != base) {
         invocation.report(
-            "%s was published as %s, because the nodes had a newer version"
+            "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
                 .formatted(update, numbered.version()));
       }
     }
@@ -160,27 +167,31 @@ final class EtcdCommand implements Command.Work {
       Optional<Version> newest,
       Answers answers,
       EtcdWatcher watcher,
-      LastChange last,
+      long base,
       EtcdDelivery delivery) {
     long stored = newest.map(Version::number).orElse(-1L);
-    long number = last.offset() + update.version().number();
+    long number = base + update.version().number();
+    if (newest.filter(update.version()::hasContentOf).isPresent()) {
+      return base;
+    }
     long storedAt = holders(newest, answers).mapToLong(KeyStatus::time).min().orElse(0);
     if (storedAt < watcher.watchesSince()) {
-      return stored > number ? stored : last.offset();
+      return stored > number ? stored : base;
     }
     if (watcher.id().isEmpty() || holders(newest, answers).anyMatch(KeyStatus::fromStore)) {
-      return last.offset();
+      return base;
     }
     boolean isEarlier = storedAt < watcher.reportedAt();
     boolean rises = isEarlier && stored > number && watcher.watchesSince() > 0;
     if (rises || (!isEarlier && newest.filter(Version::deleted).isPresent())) {
       requireNotPurged(delivery.ask(PurgeMarker.keyFor(update.key())), number, watcher);
     }
-    return rises ? stored : last.offset();
+    return rises ? stored : base;
   }
 
   /** Returns the version number of a change, or rejects the change as stale. */
-  private static long number(Version change, long offset, Optional<Version> newest) {
+  private static long number(
+      Version change, long offset, Optional<Version> newest, Answers answers) {
     long stored = newest.map(Version::number).orElse(-1L);
     long number = offset + change.number();
     boolean isSame = newest.filter(change::hasContentOf).isPresent();
@@ -192,7 +203,8 @@ final class EtcdCommand implements Command.Work {
               + (isSame ? "" : "; to replace it, restart etcdctl and set the key again"));
     }
     // etcd uses an index only once, so other content with this number is not a later etcd change.
-    return isSame ? number : NextVersion.FIRST.above(stored).atLeast(number).number();
+    NextVersion next = answers.withStaged(NextVersion.FIRST.above(stored));
+    return isSame && !next.isBeyond(newest) ? number : next.atLeast(number).number();
   }
 
   /** Rejects a change that may precede a purge, even if a slow etcdctl has reported it later. */

@@ -23,6 +23,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -35,12 +36,59 @@ import java.util.stream.Stream;
  * {@code event} there. Not thread-safe.
  *
  * <p>With three nodes, two report their version, all receive the event, and the third confirms it.
- * The confirming query contains the update, since Serf may deliver it before the event. If the
- * product has no spare node, or the update is too long for an event, one query both delivers and
- * confirms it. Further queries follow only if nodes stay silent or reject the update.
+ * The confirming query contains the update, since Serf may deliver it before the event. A single
+ * node receives the event first, so that its version confirms it. If the update is too long for an
+ * event, one query both delivers and confirms it. Further queries follow only if nodes stay silent
+ * or reject the update.
  */
-record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries queries) {
+final class EtcdDelivery {
   private static final int MAX_QUERIED_NODES = 3;
+
+  /** Two rounds of gossip, after which a query cannot share a packet with an unsent event. */
+  private static final long HEAD_START_MILLIS = 500;
+
+  private final Invocation invocation;
+  private final ProductNodes cluster;
+  private final PacedQueries queries;
+  private final Publisher.Limits limits;
+
+  /** The payload of the last event, which is not sent again. */
+  private Payload sent = Payload.EMPTY;
+
+  EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries queries) {
+    this.invocation = invocation;
+    this.cluster = cluster;
+    this.queries = queries;
+    this.limits = Factories.limits(invocation.settings());
+  }
+
+  /** Returns whether one node without the daemon would have to both report and confirm. */
+  boolean hasOnlyOneEventNode(Key key) {
+    List<String> nodes = candidates(key, Set.of());
+    return nodes.size() == 1 && !cluster.withDaemon().containsAll(nodes);
+  }
+
+  /** Sends an update before {@link #ask}. A node ignores it if it has a higher version. */
+  void sendAhead(Update update) throws InterruptedException {
+    if (sendEvent(update) && !cluster.of(update.key().product()).contains(cluster.self())) {
+      Thread.sleep(HEAD_START_MILLIS);
+    }
+  }
+
+  /** Returns false if the update is too long for an event. */
+  private boolean sendEvent(Update update) {
+    String name = Publisher.nameOf(update);
+    Payload payload = payload(update);
+    if (!payload.equals(sent) && payload.size() <= limits.roomInEvent(name)) {
+      queries.client().event(name, payload);
+      sent = payload;
+    }
+    return payload.equals(sent);
+  }
+
+  private static Payload payload(Update update) {
+    return Payload.of(ConfigMessage.of(update, /* wantsAnswer= */ true, /* fromStore= */ true));
+  }
 
   /** Asks some nodes of the product for their version of a key. */
   Answers ask(Key key) {
@@ -71,30 +119,33 @@ record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries qu
    */
   void send(Update update, Answers before) throws InterruptedException {
     Key key = update.key();
-    Publisher.Limits limits = Factories.limits(invocation.settings());
     String name = Publisher.nameOf(update);
-    Payload payload =
-        Payload.of(ConfigMessage.of(update, /* wantsAnswer= */ true, /* fromStore= */ true));
+    Payload payload = payload(update);
     Set<String> asked = before.statuses().keySet();
     StorageCheck storage =
         new StorageCheck(invocation, cluster, key, before, /* knowsVersion= */ true);
+    if (payload.equals(sent)
+        && before
+            .newest(key, Factories.trust(invocation.settings()))
+            .equals(Optional.of(update.version()))) {
+      storage.warnIfOnlyEphemeral(update);
+      return;
+    }
+    boolean isEvent = sendEvent(update);
     if (asked.isEmpty() || payload.size() > limits.roomInQuery(name, cluster.self())) {
-      if (cluster.send(update).way() == Publisher.Transport.ANNOUNCED || storage.confirm(update)) {
+      boolean isStoredHere =
+          !isEvent && cluster.send(update).way() == Publisher.Transport.ANNOUNCED;
+      if (isStoredHere || storage.confirm(update)) {
         storage.warnIfOnlyEphemeral(update);
       }
       return;
     }
 
     QueryRequest.Builder query = QueryRequest.builder(name).payload(payload);
-    // Serf replays only events to a failed node that returns.
-    boolean hasSpareNode =
-        !asked.containsAll(cluster.of(key.product()))
-            || !cluster.failed(List.of(key.product())).isEmpty();
-    boolean isEvent = hasSpareNode && payload.size() <= limits.roomInEvent(name);
+
     SortedMap<String, Payload> responses = new TreeMap<>();
     List<String> others = candidates(key, asked);
     if (isEvent) {
-      queries.client().event(name, payload);
       responses.putAll(confirm(query, first(MAX_QUERIED_NODES, others)));
       if (!isConfirmed(responses)) {
         responses.putAll(confirm(query, asked));
@@ -111,7 +162,7 @@ record EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries qu
       String reason = refusal.getKey() + ": " + refusal.getValue().text();
       throw new RejectedException("no node has stored it; " + SafeText.replace(reason, ' '));
     } else {
-      Publisher.Message unused = cluster.send(update); // The query may have been lost.
+
       invocation.warn(update + " was sent, but whether a node has stored it is unknown");
     }
   }

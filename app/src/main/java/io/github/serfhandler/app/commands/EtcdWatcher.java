@@ -11,7 +11,8 @@ import java.nio.file.Path;
  * enclose the time of the change in etcd.
  *
  * @param id the process ID and start time; empty if no ancestor is {@code etcdctl}
- * @param watchesSince when the process started; 0 if that is unknown, or it replays earlier changes
+ * @param watchesSince when the process started, or else this command; 0 if it replays earlier
+ *     changes
  * @param reportedAt when it started this command
  */
 record EtcdWatcher(String id, long watchesSince, long reportedAt) {
@@ -20,6 +21,7 @@ record EtcdWatcher(String id, long watchesSince, long reportedAt) {
   /** Searches the ancestors of this process. */
   static EtcdWatcher find() {
     long now = System.currentTimeMillis();
+    long ownStart = now;
     try {
       // The start times of ProcessHandle are up to a second too early.
       long boot = now - (long) (1000 * Double.parseDouble(read("uptime").split(" ", 2)[0]));
@@ -31,6 +33,7 @@ record EtcdWatcher(String id, long watchesSince, long reportedAt) {
         int end = stat.lastIndexOf(')');
         String[] fields = stat.substring(end + 2).split(" ", -1);
         long start = boot + MILLIS_PER_TICK * Long.parseLong(fields[19]);
+        ownStart = id.equals("self") ? start : ownStart;
         if (stat.contains("(etcdctl")) {
           boolean replays = read(id + "/cmdline").matches("(?s).*\0--?(after-index|rev)\\b.*");
           return new EtcdWatcher(id + "@" + fields[19], replays ? 0 : start, childStart);
@@ -41,7 +44,7 @@ record EtcdWatcher(String id, long watchesSince, long reportedAt) {
     } catch (IOException e) {
       // An ancestor has just exited, or is hidden from this user.
     }
-    return new EtcdWatcher("", 0, now);
+    return new EtcdWatcher("", ownStart, ownStart);
   }
 
   private static String read(String file) throws IOException {

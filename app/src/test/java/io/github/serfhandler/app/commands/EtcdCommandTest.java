@@ -194,10 +194,31 @@ class EtcdCommandTest {
   }
 
   @Test
-  void ignoresAnIndexBelowTheVersionOfTheNodes() {
+  void publishesNewerVersionsAfterEtcdWasRebuilt() {
     try (FakeProductNodes cluster = storing().holds("node2", 900)) {
-      run(v2("set", "/shop/db", "12", OK), cluster.option()).assertIgnored("version 900 already");
-      cluster.assertNothingSent();
+      Run run = run(v3("PUT", "/shop/db", "12", OK), cluster.option());
+      assertThat(run.out()).isEqualTo("propagated\n");
+      assertThat(run.err())
+          .contains("shop/db version 12 was published as version 912")
+          .hasLineCount(1);
+      assertThat(sent(cluster).version().number()).isEqualTo(912);
+    }
+    // In manual runs, users tend to pass the same index again.
+    try (FakeProductNodes cluster = storing().holds("node2", 900)) {
+      assertThat(run(v2("set", "/shop/db", "1", OK), cluster.option()).out())
+          .isEqualTo("propagated\n");
+      assertThat(sent(cluster).version().number()).isEqualTo(901);
+    }
+  }
+
+  @Test
+  void skipsTheNumberOfAStagedVersion() {
+    try (FakeProductNodes cluster = storing()) {
+      cluster.key(
+          "node2", FakeProductNodes.status(11, "a".repeat(64), "trying 14", Optional.empty()));
+      assertThat(run(v2("set", "/shop/db", "12", OK), cluster.option()).out())
+          .isEqualTo("propagated\n");
+      assertThat(sent(cluster).version().number()).isEqualTo(15);
     }
   }
 
@@ -247,7 +268,9 @@ class EtcdCommandTest {
   @Test
   void repeatsTheQueryIfNoNodeResponds() {
     try (FakeProductNodes cluster = storing().holds("node2", 900).ignoresOneQuery()) {
-      run(v3("PUT", "/shop/db", "12", OK), cluster.option()).assertIgnored("version 900 already");
+      assertThat(run(v3("PUT", "/shop/db", "12", OK), cluster.option()).out())
+          .isEqualTo("propagated\n");
+      assertThat(sent(cluster).version().number()).isEqualTo(912);
     }
   }
 
@@ -263,8 +286,9 @@ class EtcdCommandTest {
         Files.createDirectories(temp.resolve("conf/.serf-handler")).resolve("nodes.json"),
         "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s}}"
             .formatted(known));
-    try (FakeProductNodes cluster = storing().holds("node2", 900)) {
-      run(v3("PUT", "/blog/db", "12", OK), cluster.option()).assertIgnored("version 900 already");
+    try (FakeProductNodes cluster = storing().holds("node2", 900).ignoresVersionsBelow(900)) {
+      assertThat(run(v3("PUT", "/blog/db", "12", OK), cluster.option()).err())
+          .contains("published as version 912");
     }
   }
 

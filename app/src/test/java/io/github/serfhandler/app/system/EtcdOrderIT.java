@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the commands of a real {@code etcdctl exec-watch} in a chosen order. */
 @Timeout(600)
@@ -195,9 +197,10 @@ class EtcdOrderIT {
     assertShuffledChangesConverge();
   }
 
-  @Test
-  void aChangeStartsEventTwiceOnEachNode() throws IOException {
-    startEventNodes("a", "b");
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "a b"})
+  void aChangeStartsEventTwiceOnEachNode(String names) throws IOException {
+    startEventNodes(names.split(" "));
 
     assertThat(watch().run(set("db", "new"))).isEqualTo("propagated");
 
@@ -284,7 +287,7 @@ class EtcdOrderIT {
 
   @Test
   void aPurgeStopsEarlierChangesButNotLaterOnes() throws IOException {
-    startEventNodes("a");
+    startEventNodes("a", "b");
     Watcher watcher = watch();
     assertThat(watcher.run(set("db", "hunter2"))).isEqualTo("propagated");
     long atDeletion = set("db", "hunter2");

@@ -73,11 +73,7 @@ record KnownVersions(Key key, Optional<Version> newest, NextVersion next, boolea
     boolean asked = !answers.silent().isEmpty() || !answers.errors().isEmpty();
     boolean isUnknown = newest.isEmpty() && answers.statuses().isEmpty() && asked;
     NextVersion all = next.above(newest.map(Version::number).orElse(-1L)).above(rejected);
-    for (ConfigStatus status : answers.statuses().values()) {
-      KeyStatus reported = status.key().orElse(KeyStatus.NONE);
-      all = all.withStaged(reported.trying()).withStaged(reported.takenBack().orElse(-1L));
-    }
-    return new KnownVersions(key, newest, all, isUnknown);
+    return new KnownVersions(key, newest, answers.withStaged(all), isUnknown);
   }
 
   /**

@@ -139,7 +139,7 @@ public final class ProductNodes {
       SortedMap<String, String> busy,
       SortedSet<String> silent) {
     /** No responses, for use before any query. */
-    static final Answers NONE =
+    public static final Answers NONE =
         new Answers(new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), names());
 
     /**
@@ -151,6 +151,16 @@ public final class ProductNodes {
       return new KnownVersions(key, Optional.empty(), NextVersion.FIRST, /* isUnknown= */ true)
           .with(this, trust, warning -> {})
           .newest();
+    }
+
+    /** Adds the numbers that these nodes have staged or rolled back to a choice. */
+    public NextVersion withStaged(NextVersion known) {
+      NextVersion next = known;
+      for (ConfigStatus status : statuses.values()) {
+        KeyStatus reported = status.key().orElse(KeyStatus.NONE);
+        next = next.withStaged(reported.trying()).withStaged(reported.takenBack().orElse(-1L));
+      }
+      return next;
     }
 
     /** Returns the nodes on which serf-handler has responded, even if not with a status. */
@@ -423,7 +433,7 @@ public final class ProductNodes {
   }
 
   /** Returns the nodes that are known to have run a daemon which responds to queries. */
-  Set<String> withDaemon() {
+  public Set<String> withDaemon() {
     Set<String> nodes = new HashSet<>(SerfOnlyNodes.tagged(catalog));
     KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
     alive().stream().filter(saved::hasHandler).forEach(nodes::add);

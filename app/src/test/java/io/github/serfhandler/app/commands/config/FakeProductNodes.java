@@ -35,6 +35,7 @@ public final class FakeProductNodes implements AutoCloseable {
   private final Map<String, byte[]> firstFormat = new ConcurrentHashMap<>();
   private final Queue<String> missing = new ConcurrentLinkedQueue<>();
   private final Set<String> slow = ConcurrentHashMap.newKeySet();
+  private volatile long lowestAccepted;
 
   public FakeProductNodes() {
     members(NODE1);
@@ -87,6 +88,7 @@ public final class FakeProductNodes implements AutoCloseable {
       }
     }
     return sent.filter(version -> "config_status".equals(query.field("Name")))
+        .filter(version -> version.number() >= lowestAccepted)
         .map(version -> status(version.number(), version.sha256(), "", Optional.empty()))
         .map(status -> answer(List.of(), Optional.of(status)));
   }
@@ -112,6 +114,12 @@ public final class FakeProductNodes implements AutoCloseable {
   /** Makes the local node advertise a peer port. */
   public FakeProductNodes servingPeers() {
     members(NODE1.withTag("config_peer", "7947"));
+    return this;
+  }
+
+  /** Makes the nodes keep their status after an update with a lower number. */
+  public FakeProductNodes ignoresVersionsBelow(long number) {
+    lowestAccepted = number;
     return this;
   }
 
