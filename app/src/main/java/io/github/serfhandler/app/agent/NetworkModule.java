@@ -39,7 +39,14 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
             handlers.handlers::statuses,
             sources::statuses,
             () -> context.state().cluster().rollouts(config.replica.progress())),
-        config.sync.map(sync -> new LocalPublisher(config.replica, sync, config::signed)));
+        config.sync.map(
+            sync ->
+                new LocalPublisher(
+                    config.replica,
+                    sync,
+                    config::signed,
+                    handlers.handlers::awaitConfigMessages,
+                    sync::awaitPulls)));
   }
 
   static NetworkModule withoutEvents(Context context, FilesModule files) {

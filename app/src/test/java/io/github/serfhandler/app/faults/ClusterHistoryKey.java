@@ -61,6 +61,9 @@ final class ClusterHistoryKey {
   private long nextWriteAt = System.nanoTime();
   private int sequence;
 
+  /** Whether the key may have been absent before the last write. */
+  private boolean isNew;
+
   ClusterHistoryKey(
       String name,
       boolean isPair,
@@ -109,7 +112,10 @@ final class ClusterHistoryKey {
 
   private void judgeOrOverwrite() throws InterruptedException {
     Map<String, String> found = nodes.read(name);
-    found.forEach(this::checkRead);
+    // A read on a running node may be stale, so it need not find a key that was just created.
+    if (!isNew) {
+      found.forEach(this::checkRead);
+    }
     if (ClusterHistoryNodes.agree(found, allowed)) {
       countJudged();
     } else if (random.nextBoolean()) {
@@ -183,7 +189,6 @@ final class ClusterHistoryKey {
   private boolean compareAndSet(ClusterHistoryNode node, String value) {
     Reply read = send(node, "GET", "", "");
     if (read.status() == 404) {
-      checkRead(node.toString(), ABSENT);
       return create(node, value).is("true");
     }
     if (read.status() != 200) {
@@ -233,6 +238,7 @@ final class ClusterHistoryKey {
   }
 
   void recordWrite(String operation, String value, boolean isAcknowledged) {
+    isNew = !exists();
     if (isAcknowledged) {
       allowed.clear();
     }

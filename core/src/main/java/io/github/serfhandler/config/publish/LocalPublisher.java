@@ -12,6 +12,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,8 +23,9 @@ import java.util.function.UnaryOperator;
  * Publishes new versions of keys from this node: validates and stores a version locally, and then
  * sends it to the other nodes. Thread-safe.
  *
- * <p>It does not query other nodes, so callers first wait for {@link #caughtUp}. If another node
- * changes the key concurrently, all nodes choose the same winner; see {@link Version}.
+ * <p>It does not query other nodes, so callers first wait for {@link #caughtUp} and {@link
+ * #awaitBacklogs}. If another node changes the key concurrently, all nodes choose the same winner;
+ * see {@link Version}.
  */
 public final class LocalPublisher {
   /** How long to wait for a command that publishes the same key. All other writes wait too. */
@@ -32,6 +34,7 @@ public final class LocalPublisher {
   private final Replica replica;
   private final Broadcaster broadcaster;
   private final UnaryOperator<Update> signer;
+  private final List<Backlog> backlogs;
 
   /** Keys whose last write failed, so that their files may show a version that is not durable. */
   private final Set<Key> uncertain = new HashSet<>();
@@ -42,10 +45,12 @@ public final class LocalPublisher {
    * @param signer signs an update if this node has a key for that; throws a {@link
    *     RejectedException} if the nodes would not accept it
    */
-  public LocalPublisher(Replica replica, Broadcaster broadcaster, UnaryOperator<Update> signer) {
+  public LocalPublisher(
+      Replica replica, Broadcaster broadcaster, UnaryOperator<Update> signer, Backlog... backlogs) {
     this.replica = replica;
     this.broadcaster = broadcaster;
     this.signer = signer;
+    this.backlogs = List.of(backlogs);
   }
 
   /**
@@ -126,6 +131,16 @@ public final class LocalPublisher {
   /** See {@link Broadcaster#caughtUp}. */
   public CompletableFuture<Boolean> caughtUp(Predicate<String> products) {
     return broadcaster.caughtUp(products);
+  }
+
+  /** See {@link Backlog#await}. */
+  public boolean awaitBacklogs(long deadline) throws InterruptedException {
+    for (Backlog backlog : backlogs) {
+      if (!backlog.await(deadline)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Returns whether this node has yet to learn if it stores a product. */

@@ -376,6 +376,11 @@ public final class ConfigSync
         });
   }
 
+  /** Waits for the pulls that are under way, and returns false at the deadline. */
+  public boolean awaitPulls(long deadline) throws InterruptedException {
+    return fetcher == null || fetcher.awaitPulls(deadline);
+  }
+
   /** Queues a message; returns false if the queue is full. */
   @CanIgnoreReturnValue
   private boolean enqueue(Message message) {

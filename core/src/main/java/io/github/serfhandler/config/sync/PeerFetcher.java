@@ -34,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -96,6 +97,9 @@ public final class PeerFetcher implements AutoCloseable {
   private final Logger log;
   private final ScheduledThreadPoolExecutor thread;
   private volatile List<Member> others = List.of();
+
+  /** Whether the running task is a pull whose peer has responded. */
+  private volatile boolean isReceiving;
 
   /**
    * The names of the pending tasks, such as {@code shop from node1} or {@code shop/db version 12}.
@@ -225,6 +229,16 @@ public final class PeerFetcher implements AutoCloseable {
     }
   }
 
+  /** Waits for the tasks that are due, but not for a silent peer. Returns false at the deadline. */
+  boolean awaitPulls(long deadline) throws InterruptedException {
+    if (!isReceiving) {
+      return true;
+    }
+    CountDownLatch reached = new CountDownLatch(1);
+    thread.execute(reached::countDown);
+    return reached.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS) || !isReceiving;
+  }
+
   /** Fetches an announced version after a random delay. */
   void fetch(Announcement version) {
     String name = version + " " + version.version().sha256();
@@ -311,6 +325,8 @@ public final class PeerFetcher implements AutoCloseable {
                 Thread.currentThread().interrupt(); // Only close() interrupts this thread.
               } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
                 log.log(Level.ERROR, "internal error while fetching configuration", e);
+              } finally {
+                isReceiving = false;
               }
             },
             delayMillis,
@@ -389,6 +405,7 @@ public final class PeerFetcher implements AutoCloseable {
     List<RemoteKey> page = client.keys(address, product, "");
 
     while (!page.isEmpty() && compared < MAX_KEYS && System.nanoTime() - start < PULL_NANOS) {
+      isReceiving = true;
       hasAll.accept(false);
       compared += page.size();
       fetched += fetchNewer(product, page, peer);

@@ -342,6 +342,18 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     return () -> served == null || served == node.pass.snapshot() || passes.get() >= enough;
   }
 
+  /**
+   * Waits for the queued configuration messages, and returns false at the deadline. Thread-safe.
+   */
+  public boolean awaitConfigMessages(long deadline) throws InterruptedException {
+    for (HandlerQueue queue : queues.values()) {
+      if (queue.handler() instanceof ConfigHandler && !queue.awaitQueued(deadline)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Returns whether any handler of this node wants an event. Thread-safe. */
   boolean wants(SerfEvent event) {
     return !wanting(event).isEmpty();

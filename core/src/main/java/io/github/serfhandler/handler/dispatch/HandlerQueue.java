@@ -111,6 +111,12 @@ final class HandlerQueue {
   @GuardedBy("this")
   private long dropped;
 
+  @GuardedBy("this")
+  private long added;
+
+  @GuardedBy("this")
+  private long processed;
+
   /** Whether an event has been dropped since the queue was last empty. */
   @GuardedBy("this")
   private boolean overflowed;
@@ -280,6 +286,7 @@ final class HandlerQueue {
         dropped++;
       }
       waiting.add(delivery);
+      added++;
       waitingBytes += delivery.bytes();
       changed();
     }
@@ -417,6 +424,23 @@ final class HandlerQueue {
     return current == null;
   }
 
+  /**
+   * Waits for the events that are queued or running now, and returns false at the deadline. It does
+   * not wait for a user's method, which may itself be waiting for the caller.
+   */
+  synchronized boolean awaitQueued(long deadline) throws InterruptedException {
+    long wanted = added;
+    while (processed + dropped < wanted
+        && (current == null || isBuiltIn() || Messages.isInternal(current.event))) {
+      long left = deadline - System.nanoTime();
+      if (left <= 0) {
+        return false;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+    return true;
+  }
+
   /** Interrupts the running call, if any. */
   synchronized void interrupt() {
     if (current != null) {
@@ -436,6 +460,10 @@ final class HandlerQueue {
       }
       if (delivery != null) {
         boolean unused = prepare(delivery) && call(delivery.event(), delivery);
+        synchronized (this) {
+          processed++;
+          notifyAll();
+        }
       } else if (change != null) {
         deliverMembers(change);
       } else {

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,6 +70,33 @@ class PeerFetcherTest {
       assertThat(b.versions())
           .hasSize(many.length + 3)
           .contains("key0 version 2", "key1 version 6", "gone version 2 (deleted)");
+    }
+  }
+
+  @Test
+  void writesWaitForAPullThatIsReceiving() throws Exception {
+    CountDownLatch checking = new CountDownLatch(1);
+    CountDownLatch released = new CountDownLatch(1);
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b =
+        node(
+            "b",
+            update -> {
+              checking.countDown();
+              released.await();
+              return Optional.empty();
+            });
+    a.store(update("db", 3, 1));
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher(server)) {
+      assertThat(fetcher.awaitPulls(System.nanoTime())).isTrue();
+      fetcher.pull("shop", "node0");
+      checking.await();
+      assertThat(fetcher.awaitPulls(System.nanoTime())).isFalse();
+
+      released.countDown();
+      assertThat(fetcher.awaitPulls(System.nanoTime() + TimeUnit.MINUTES.toNanos(1))).isTrue();
+      assertThat(b.versions()).containsExactly("db version 3");
     }
   }
 

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyWriter implements AutoCloseable {
   private static final int MAX_WRITES = 100;
   private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(5);
+  private static final Duration MIN_BACKLOG_WAIT = Duration.ofMillis(500);
   private static final String ORIGIN = "api";
 
   private final KeyView keys;
@@ -240,7 +241,9 @@ final class KeyWriter implements AutoCloseable {
           503,
           "this node cannot publish now: serf-handler is starting, or config.sync or events is off");
     }
-    return caughtUp(selection).thenCompose(unused -> submit(() -> run(write, used, selection)));
+    long deadline = System.nanoTime() + CATCH_UP_WAIT.toNanos();
+    return caughtUp(selection)
+        .thenCompose(unused -> submit(() -> run(write, used, selection, deadline)));
   }
 
   /**
@@ -256,12 +259,16 @@ final class KeyWriter implements AutoCloseable {
         .thenAccept(
             isDone -> {
               if (!isDone) {
-                throw new HttpException(
-                    503,
-                    "cannot access %s yet: this node is still catching up with the other nodes; try again"
-                        .formatted(SafeText.quote(selection.name())));
+                throw catchingUp(selection);
               }
             });
+  }
+
+  private static HttpException catchingUp(KeySelection selection) {
+    return new HttpException(
+        503,
+        "cannot access %s yet: this node is still catching up with the other nodes; try again"
+            .formatted(SafeText.quote(selection.name())));
   }
 
   private CompletionStage<ServerResponse> submit(Supplier<ServerResponse> work) {
@@ -272,11 +279,16 @@ final class KeyWriter implements AutoCloseable {
     }
   }
 
-  private ServerResponse run(Write write, LocalPublisher used, KeySelection selection) {
-    if (!keys.current(selection).join()) {
-      throw KeyView.behind(selection);
-    }
+  private ServerResponse run(
+      Write write, LocalPublisher used, KeySelection selection, long deadline) {
     try {
+      // A request that has queued behind other writes must not fail because of one fresh message.
+      if (!used.awaitBacklogs(Math.max(deadline, System.nanoTime() + MIN_BACKLOG_WAIT.toNanos()))) {
+        throw catchingUp(selection);
+      }
+      if (!keys.current(selection).join()) {
+        throw KeyView.behind(selection);
+      }
       return ServerResponse.of("application/json", String.valueOf(write.run(used)).getBytes(UTF_8));
     } catch (RejectedException e) {
       throw new HttpException(400, e.reason());

@@ -51,6 +51,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -209,7 +210,7 @@ class KeyWriterTest {
     catchUp = new CompletableFuture<>();
     FutureTask<String> write = new FutureTask<>(() -> put("shop/db?cas=0", "{'default': 1}"));
     new Thread(write).start();
-    waits.acquire();
+    Awaitility.await().until(() -> waits.tryAcquire() || write.isDone());
     store.apply(Update.of(new Key("shop", "db"), 3, JsonObject.EMPTY), "peer web2");
     catchUp.complete(true);
     assertThat(write.get()).isEqualTo("false");
