@@ -86,17 +86,14 @@ def main() -> None:
     isolate()
     os.environ.update(ETCDCTL_API="2", SERF_HANDLER_CONFIG="/dev/null")
     boot()
-    direct, piped, starts = [], [], []
-    for i in range(rounds(1, 3)):
-        direct.append(measure(send_event, f"event{i}"))
-        take_starts()
-        piped.append(measure(set_in_etcd, f"etcd{i}"))
-        wait_for("all commands", lambda: len(RESULTS.read_text().split()) == CHANGES * len(piped))
-        starts.append(take_starts() / CHANGES)
-    report("pipeline: serf event", direct, "s")
-    report("pipeline: exec-watch", piped, "s")
-    report("pipeline: ratio of the times", [a / b for a, b in zip(piped, direct)], "", goal=3)
-    report("pipeline: starts of event per change and node", starts, "")
+    direct = measure(send_event, "event")
+    take_starts()
+    piped = measure(set_in_etcd, "etcd")
+    wait_for("all commands", lambda: len(RESULTS.read_text().split()) == CHANGES)
+    report("pipeline: serf event", [direct], "s")
+    report("pipeline: exec-watch", [piped], "s")
+    report("pipeline: ratio of the times", [piped / direct], "", goal=3)
+    report("pipeline: starts of event per change and node", [take_starts() / CHANGES], "")
 
 
 if __name__ == "__main__":
