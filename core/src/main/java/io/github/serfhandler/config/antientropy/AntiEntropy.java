@@ -116,6 +116,14 @@ public final class AntiEntropy {
     }
   }
 
+  /** Broadcasts a revision that no other node can have, ahead of all repairs. */
+  public void broadcastFirst(String product, String key, long now) {
+    ProductSync productSync = products.get(product);
+    if (productSync != null) {
+      productSync.broadcastFirst(key, now);
+    }
+  }
+
   /**
    * Handles a {@code config_digest} from the network.
    *

@@ -249,6 +249,17 @@ final class ProductSync {
     repairsAt = Math.min(repairsAt, now + (isMetadata ? 0 : sender.delays().biasedDelay()));
   }
 
+  /**
+   * Broadcasts a key without waiting for other nodes, or for the repairs that one of them needs.
+   */
+  void broadcastFirst(String name, long now) {
+    broadcast(name, now);
+    LocalKey key = keys.find(KeyDigest.keyHash(name));
+    if (key != null && cancelRepair(key)) {
+      localChanges.add(key);
+    }
+  }
+
   /** Sends a digest soon, because differences are likely. */
   void compareSoon(long now) {
     if (orders != null) {

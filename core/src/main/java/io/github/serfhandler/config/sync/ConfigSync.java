@@ -26,6 +26,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.antientropy.AntiEntropy;
 import io.github.serfhandler.config.antientropy.AntiEntropySettings;
 import io.github.serfhandler.config.antientropy.GossipNetwork;
+import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.Publisher;
@@ -355,7 +356,14 @@ public final class ConfigSync
             refreshAll(nanoTime.getAsLong());
           }
           refresh(key);
-          antiEntropy.broadcast(key.product(), key.name(), nanoTime.getAsLong());
+          KeyState state = index.keys(key.product()).get(key.name());
+          boolean isFromSource =
+              state != null && state.newest().filter(Entry::isFromStore).isPresent();
+          if (isFromSource || key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
+            antiEntropy.broadcast(key.product(), key.name(), nanoTime.getAsLong());
+          } else {
+            antiEntropy.broadcastFirst(key.product(), key.name(), nanoTime.getAsLong());
+          }
         });
   }
 

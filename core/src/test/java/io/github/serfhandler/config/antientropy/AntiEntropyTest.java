@@ -245,6 +245,20 @@ class AntiEntropyTest implements GossipNetwork {
   }
 
   @Test
+  void aWriteOvertakesTheRepairsForAnEmptyNode() {
+    IntStream.range(0, 100).forEach(i -> holds("key" + i, revision(1, "x")));
+    pass(5);
+    receive(list());
+    pass(1);
+    assertThat(repairs).hasSizeBetween(1, 20);
+
+    holds("written", revision(1, "x"));
+    convergence.broadcastFirst(PRODUCT, "written", now);
+    pass(0.01);
+    assertThat(repairs).contains("written");
+  }
+
+  @Test
   void broadcastsAKeyUnlessAnotherNodeDoes() {
     holds("a", revision(1, "x"));
     holds("b", revision(1, "x"));
