@@ -55,6 +55,7 @@
     <integration.tags/>
     <!-- How many test classes run at once; 1C is one per core. scripts/testing/testing.sh also considers the memory. -->
     <unit.forks>1C</unit.forks>
+    <unit.compiler.level>1</unit.compiler.level>
     <integration.forks>1C</integration.forks>
     <!-- When the sources and the Javadoc are built. The launcher and ./test stop before this phase. -->
     <attach.phase>install</attach.phase>
@@ -321,8 +322,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
-          <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the CPU time. -->
-          <argLine>-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UseTransparentHugePages</argLine>
+          <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the CPU time. Only the long simulations use it. -->
+          <argLine>-Xmx512m -XX:TieredStopAtLevel=${unit.compiler.level} -XX:+UseSerialGC -XX:+UseTransparentHugePages</argLine>
           <environmentVariables>
             <!-- The same file names and error texts on every machine. -->
             <LC_ALL>C.UTF-8</LC_ALL>
