@@ -204,10 +204,9 @@ public record QueryRequest(
 
     /**
      * Repeats the query once for the expected nodes that are still silent after this time, because
-     * gossip can lose a query or a response. With {@link #requestAck} and {@link QueryEnd#ANSWERS},
-     * a node that has acknowledged the query is not silent. Responses to either attempt are
-     * accepted. Use this only for queries that a node may safely receive twice. The default of zero
-     * disables the retry.
+     * gossip can lose a query or a response. Responses to either attempt are accepted. Use this
+     * only for queries that a node may safely receive twice. The default of zero disables the
+     * retry.
      */
     @CanIgnoreReturnValue
     public Builder repeatAfter(Duration time) {

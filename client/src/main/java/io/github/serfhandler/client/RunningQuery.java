@@ -64,14 +64,9 @@ final class RunningQuery {
       while (request.end() == QueryEnd.TIMEOUT || !missing.isEmpty()) {
         if (repeats && !missing.isEmpty() && (running == 0 || !wire.hasNext(repetition))) {
           repeats = false;
-          Set<String> unreached = new HashSet<>(missing);
-          unreached.removeAll(request.end() == QueryEnd.ANSWERS ? acks : Set.of());
-          if (unreached.isEmpty()) {
-            continue;
-          }
           Duration rest = Duration.ofNanos(Math.max(1, end.remainingNanos()));
           start(
-              request.retryFor(unreached, request.timeout().isZero() ? Duration.ZERO : rest),
+              request.retryFor(missing, request.timeout().isZero() ? Duration.ZERO : rest),
               starts,
               Deadline.in(commandTimeout));
           deadline = Deadline.in(open.plus(commandTimeout));

@@ -295,24 +295,6 @@ class RunningQueryTest {
   }
 
   @Test
-  void repeatsAQueryOnlyForNodesThatHaveNotAcknowledgedIt() {
-    agent.on(
-        "query",
-        x -> {
-          x.reply();
-          x.reply(Records.ack("n1"));
-          x.reply(Records.done());
-        });
-    QueryRequest.Builder request = QueryRequest.builder("q").requestAck(true).repeatAfter(LONG);
-
-    assertThat(client.query(request.expect(List.of("n1")).build()).missing()).hasSize(1);
-    assertThat(agent.requests("query")).hasSize(1);
-
-    assertThat(client.query(request.expect(List.of("n1", "n2")).build()).missing()).hasSize(2);
-    assertThat(agent.requests("query").get(2).field("FilterNodes")).isEqualTo(List.of("n2"));
-  }
-
-  @Test
   void doesNotQueryANodeAgainAfterItHasResponded() {
     agent.on(
         "query",

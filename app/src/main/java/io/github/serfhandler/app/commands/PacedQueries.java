@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryOutcome;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
@@ -14,7 +15,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -39,7 +42,7 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
   private static final int MAX_CONCURRENT = 4;
   private static final long LOCK_TIMEOUT_MILLIS = 120_000;
   private static final long LOCK_POLL_MILLIS = 200;
-  private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
+  private static final int ATTEMPTS = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
   private static final long MAX_EXTRA_SECONDS = 60;
   private static final Duration SILENCE_EXPIRY = Duration.ofHours(1);
@@ -82,9 +85,18 @@ record PacedQueries(SerfClient client, Path folder, Consumer<IOException> errors
   }
 
   private Map<String, Payload> query(QueryRequest.Builder query, Collection<String> nodes) {
-    QueryRequest request =
-        query.expect(nodes).timeout(timeout()).requestAck(true).repeatAfter(ACK_TIMEOUT).build();
-    return new TreeMap<>(nodes.isEmpty() ? Map.of() : client.query(request).answers());
+    Map<String, Payload> responses = new TreeMap<>();
+    List<String> unreached = new ArrayList<>(nodes);
+    for (int i = 0; i < ATTEMPTS && !unreached.isEmpty(); i++) {
+      if (i > 0 && QueryRequest.hasRoom(query.build().payload(), unreached)) {
+        query.filterNodes(unreached);
+      }
+      QueryOutcome result =
+          client.query(query.expect(unreached).timeout(timeout()).requestAck(true).build());
+      responses.putAll(result.answers());
+      unreached.removeIf(node -> responses.containsKey(node) || result.acks().contains(node));
+    }
+    return responses;
   }
 
   /** Returns a timeout that grows while many starting commands slow a node on this machine down. */
