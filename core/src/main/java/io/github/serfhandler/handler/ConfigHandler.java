@@ -7,6 +7,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Purges;
 import io.github.serfhandler.config.RejectedException;
@@ -247,6 +248,10 @@ public class ConfigHandler extends SerfHandler {
       }
     }
     Update update = kind == ConfigEvent.DELETED ? message.deletion() : message.update();
+    if (message.isTentative()
+        && update.version().number() < NextVersion.of(node().replica(), update.key()).number()) {
+      return null; // The sender asks for the version next, and chooses another number.
+    }
     UpdateResult result;
     try {
       result =

@@ -155,7 +155,7 @@ final class EtcdCommand implements Command.Work {
       }
       if (used != base) {
         invocation.report(
-            "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
+            "%s was published as %s, because the nodes had a newer version"
                 .formatted(update, numbered.version()));
       }
     }
@@ -183,7 +183,8 @@ final class EtcdCommand implements Command.Work {
     }
     boolean isEarlier = storedAt < watcher.reportedAt();
     boolean rises = isEarlier && stored > number && watcher.watchesSince() > 0;
-    if (rises || (!isEarlier && newest.filter(Version::deleted).isPresent())) {
+    if (rises
+        || (newest.filter(Version::deleted).isPresent() && (!isEarlier || stored == number))) {
       requireNotPurged(delivery.ask(PurgeMarker.keyFor(update.key())), number, watcher);
     }
     return rises ? stored : base;
@@ -211,7 +212,7 @@ final class EtcdCommand implements Command.Work {
   private static void requireNotPurged(Answers markers, long number, EtcdWatcher watcher) {
     for (ConfigStatus status : markers.statuses().values()) {
       KeyStatus marker = status.key().orElse(KeyStatus.NONE);
-      boolean covers = number < marker.version().map(Version::number).orElse(0L);
+      boolean covers = number <= marker.version().map(Version::number).orElse(0L);
       if (marker.time() > (covers ? watcher.watchesSince() : watcher.reportedAt())) {
         throw new RejectedException(
             "the key was purged; to publish it, restart etcdctl and set the key again");

@@ -13,6 +13,7 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.problem.legacy.ResponseToken;
@@ -52,8 +53,8 @@ final class EtcdDelivery {
   private final PacedQueries queries;
   private final Publisher.Limits limits;
 
-  /** The payload of the last event, which is not sent again. */
-  private Payload sent = Payload.EMPTY;
+  /** The version of {@link #sendAhead}, if it was sent. */
+  private Optional<Version> sentAhead = Optional.empty();
 
   EtcdDelivery(Invocation invocation, ProductNodes cluster, PacedQueries queries) {
     this.invocation = invocation;
@@ -68,26 +69,23 @@ final class EtcdDelivery {
     return nodes.size() == 1 && !cluster.withDaemon().containsAll(nodes);
   }
 
-  /** Sends an update before {@link #ask}. A node ignores it if it has a higher version. */
+  /** Sends an update before {@link #ask}. A node ignores it if its number is taken. */
   void sendAhead(Update update) throws InterruptedException {
-    if (sendEvent(update) && !cluster.of(update.key().product()).contains(cluster.self())) {
-      Thread.sleep(HEAD_START_MILLIS);
+    if (sendEvent(Publisher.nameOf(update), Payload.of(ConfigMessage.tentative(update)))) {
+      sentAhead = Optional.of(update.version());
+      if (!cluster.of(update.key().product()).contains(cluster.self())) {
+        Thread.sleep(HEAD_START_MILLIS);
+      }
     }
   }
 
-  /** Returns false if the update is too long for an event. */
-  private boolean sendEvent(Update update) {
-    String name = Publisher.nameOf(update);
-    Payload payload = payload(update);
-    if (!payload.equals(sent) && payload.size() <= limits.roomInEvent(name)) {
+  /** Returns false if the payload is too long for an event. */
+  private boolean sendEvent(String name, Payload payload) {
+    boolean fits = payload.size() <= limits.roomInEvent(name);
+    if (fits) {
       queries.client().event(name, payload);
-      sent = payload;
     }
-    return payload.equals(sent);
-  }
-
-  private static Payload payload(Update update) {
-    return Payload.of(ConfigMessage.of(update, /* wantsAnswer= */ true, /* fromStore= */ true));
+    return fits;
   }
 
   /** Asks some nodes of the product for their version of a key. */
@@ -120,18 +118,17 @@ final class EtcdDelivery {
   void send(Update update, Answers before) throws InterruptedException {
     Key key = update.key();
     String name = Publisher.nameOf(update);
-    Payload payload = payload(update);
+    Payload payload =
+        Payload.of(ConfigMessage.of(update, /* wantsAnswer= */ true, /* fromStore= */ true));
     Set<String> asked = before.statuses().keySet();
     StorageCheck storage =
         new StorageCheck(invocation, cluster, key, before, /* knowsVersion= */ true);
-    if (payload.equals(sent)
-        && before
-            .newest(key, Factories.trust(invocation.settings()))
-            .equals(Optional.of(update.version()))) {
+    boolean wasSent = sentAhead.equals(Optional.of(update.version()));
+    if (wasSent && sentAhead.equals(before.newest(key, Factories.trust(invocation.settings())))) {
       storage.warnIfOnlyEphemeral(update);
       return;
     }
-    boolean isEvent = sendEvent(update);
+    boolean isEvent = wasSent || sendEvent(name, payload);
     if (asked.isEmpty() || payload.size() > limits.roomInQuery(name, cluster.self())) {
       boolean isStoredHere =
           !isEvent && cluster.send(update).way() == Publisher.Transport.ANNOUNCED;

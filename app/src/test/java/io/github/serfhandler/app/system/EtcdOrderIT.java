@@ -277,11 +277,13 @@ class EtcdOrderIT {
     Watcher running = watch();
     PackagedProgram unused = stopped.etcdctl.signal("STOP");
     long index = set("db", "hunter2");
+    long atDeletion = set("db", "hunter2");
     assertThat(running.run(index)).isEqualTo("propagated");
     purge();
     unused = stopped.etcdctl.signal("CONT");
 
     assertThat(stopped.run(index)).isEqualTo("ignored");
+    assertThat(stopped.run(atDeletion)).isEqualTo("ignored");
     assertThat(files("db")).noneMatch(Files::exists);
   }
 

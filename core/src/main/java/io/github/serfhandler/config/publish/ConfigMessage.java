@@ -27,9 +27,9 @@ import java.util.Optional;
  *
  * <p>The optional JSON fields are {@code s} (signature), {@code by} and {@code why} ({@link
  * Authorship}), {@code q} (no response wanted), {@code e} (the response should list incomplete
- * effects) and {@code o} (the key comes from a configuration source). {@code config_deleted} has no
- * {@code c}. {@code config_announced} has {@code h}, {@code n} and {@code f} instead; see {@link
- * Announcement}. Unknown fields are ignored.
+ * effects), {@code t} (see {@link #tentative}) and {@code o} (the key comes from a configuration
+ * source). {@code config_deleted} has no {@code c}. {@code config_announced} has {@code h}, {@code
+ * n} and {@code f} instead; see {@link Announcement}. Unknown fields are ignored.
  *
  * <p>{@link #parse} validates only the product, because a node ignores messages for other products
  * whatever they contain.
@@ -38,6 +38,7 @@ public final class ConfigMessage {
   private static final String NO_ANSWER = "q";
   private static final String WITH_EFFECTS = "e";
   private static final String FROM_STORE = "o";
+  private static final String TENTATIVE = "t";
 
   private final String product;
   private final JsonObject members;
@@ -68,10 +69,11 @@ public final class ConfigMessage {
 
   /** Returns the payload of a query to which nodes may respond with {@code pending}. */
   public static byte[] withEffects(Update update) {
-    JsonObject.Builder message =
-        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
-    update.content().ifPresent(content -> message.put("c", content));
-    return message.put(WITH_EFFECTS, true).build().compact().getBytes(StandardCharsets.UTF_8);
+    return members(update)
+        .put(WITH_EFFECTS, true)
+        .build()
+        .compact()
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   /**
@@ -81,17 +83,19 @@ public final class ConfigMessage {
    * @param fromStore whether the key comes from a configuration source
    */
   public static byte[] of(Update update, boolean wantsAnswer, boolean fromStore) {
-    JsonObject.Builder message =
-        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
-    if (update.content().isPresent()) {
-      message.put("c", update.content().get());
-    }
+    JsonObject.Builder message = members(update);
     if (fromStore) {
       message.put(FROM_STORE, true);
     }
     if (!wantsAnswer) {
       message.put(NO_ANSWER, true);
     }
+    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns the payload for a source's update that applies only if its number is still free. */
+  public static byte[] tentative(Update update) {
+    JsonObject.Builder message = members(update).put(FROM_STORE, true).put(TENTATIVE, true);
     return message.build().compact().getBytes(StandardCharsets.UTF_8);
   }
 
@@ -136,6 +140,13 @@ public final class ConfigMessage {
     return replica.preview(key(), version, signature(), Optional.empty());
   }
 
+  private static JsonObject.Builder members(Update update) {
+    JsonObject.Builder message =
+        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
+    update.content().ifPresent(content -> message.put("c", content));
+    return message;
+  }
+
   private static JsonObject.Builder members(Key key, Version version, Optional<String> signature) {
     JsonObject.Builder message =
         JsonObject.builder()
@@ -170,6 +181,11 @@ public final class ConfigMessage {
   /** Returns whether the key comes from a configuration source. */
   public boolean isFromStore() {
     return members.member(FROM_STORE).isPresent();
+  }
+
+  /** See {@link #tentative}. */
+  public boolean isTentative() {
+    return members.member(TENTATIVE).isPresent();
   }
 
   /** Returns the update of a {@code config_updated}. */
