@@ -73,7 +73,6 @@ public record FailureMarker(long number, String reason) {
 
   /** Returns the update that replaces the previous verdict on these keys. */
   Update asUpdate(Replica replica, ChangeSet set) throws InterruptedException {
-
     return Update.of(
         key(set),
         NextVersion.of(replica.store(), key(set)).number(),

@@ -459,15 +459,22 @@ final class HandlerQueue {
         lastWasMemberEvent = delivery == null;
       }
       if (delivery != null) {
-        boolean unused = prepare(delivery) && call(delivery.event(), delivery);
-        synchronized (this) {
-          processed++;
-          notifyAll();
-        }
+        deliver(delivery);
       } else if (change != null) {
         deliverMembers(change);
       } else {
         return;
+      }
+    }
+  }
+
+  private void deliver(Delivery delivery) {
+    try {
+      boolean unused = prepare(delivery) && call(delivery.event(), delivery);
+    } finally {
+      synchronized (this) {
+        processed++;
+        notifyAll();
       }
     }
   }

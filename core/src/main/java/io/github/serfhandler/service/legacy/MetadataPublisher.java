@@ -365,7 +365,6 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    * that a new node that has not received the key yet still supersedes the existing version.
    */
   private Update next(Key key, Optional<JsonObject> content) throws InterruptedException {
-
     long minutes = Duration.ofMillis(clock.millis()).toMinutes();
     return signer.apply(
         Update.of(key, NextVersion.of(replica.store(), key).atLeast(minutes).number(), content));

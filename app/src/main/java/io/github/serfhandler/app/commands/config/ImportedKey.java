@@ -37,7 +37,6 @@ public record ImportedKey(String name, Key key, JsonObject content, Optional<Lon
    * it.
    */
   long numberAfter(NextVersion next) {
-
     // For a new key, even version 0 is possible.
     return next.equals(NextVersion.FIRST)
         ? number.orElse(next.number())

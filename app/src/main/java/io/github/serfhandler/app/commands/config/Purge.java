@@ -221,15 +221,18 @@ final class Purge {
               .formatted(NodeReasons.names(skipped)));
     }
     open.removeAll(results.keySet());
+    // Earlier releases respond too if they belong to the product.
+    Set<String> members = cluster.of(key.product());
     cluster
         .explainMissingAnswers(open)
         .forEach(
             (node, reason) ->
                 results.put(
                     node,
-                    reason.equals(ProductNodes.OLDER)
+                    reason.equals(ProductNodes.OLDER) && !members.contains(node)
                         ? Result.OLDER
-                        : new Result("silent", reason)));
+                        : new Result(
+                            "silent", reason.replace(ProductNodes.OLDER, "no response in time"))));
   }
 
   private static Result result(Payload answer) {

@@ -136,7 +136,7 @@ record WhyMissing(
   private boolean isSilent(DownReasons answers, String node) {
     boolean hasRecord =
         snapshot.node(node).filter(one -> one.tags().containsKey(Node.RECORD)).isPresent();
-    // Without a daemon, this node keeps no list of nodes, so none of them is new to it.
+    // Without a daemon, this node keeps no list of nodes, so only a tag reveals other daemons.
     boolean isNew = !known.nodes().containsKey(node) && (hasRecord || !isDaemonless);
     return !node.equals(snapshot.self())
         && !answers.byNode().containsKey(node)

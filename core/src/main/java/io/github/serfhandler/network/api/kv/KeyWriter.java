@@ -320,7 +320,7 @@ final class KeyWriter implements AutoCloseable {
     if (publisher.isStartingFor(key.product())) {
       throw new HttpException(
           503,
-          "cannot write %s: serf-handler does not know this node's products yet; try again"
+          "cannot write %s: serf-handler does not know this node's products yet; try again, and check that the Serf agent is running"
               .formatted(key));
     }
     return publisher;
