@@ -81,18 +81,19 @@ class EtcdOrderIT {
     etcd.close();
   }
 
-  private SerfNode join(SerfOptions options) {
+  private SerfNode join(SerfOptions options) throws IOException {
     // The queries of this profile wait long enough for a busy machine.
     SerfNode node = serf.start(options.withTag("products", "p").withProfile("wan"));
+    Files.writeString(temp.resolve(node.name() + ".rpc"), node.rpcAddr());
     nodes.forEach(node::join);
     nodes.add(node);
     return node;
   }
 
-  private void startEventNodes(String... names) {
+  private void startEventNodes(String... names) throws IOException {
     for (String name : names) {
       String handler =
-          "user,query=echo $SERF_EVENT >>%1$s/%2$s.starts; env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS %1$s/serf-handler event --config=/dev/null --conf-dir=%1$s/%2$s"
+          "user,query=echo $SERF_EVENT >>%1$s/%2$s.starts; env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS %1$s/serf-handler event --config=/dev/null --conf-dir=%1$s/%2$s --rpc-addr=$(cat %1$s/%2$s.rpc)"
               .formatted(temp, name);
       SerfNode unused = join(SerfOptions.named(name).withEventHandler(handler));
     }
@@ -284,6 +285,7 @@ class EtcdOrderIT {
 
     assertThat(stopped.run(index)).isEqualTo("ignored");
     assertThat(stopped.run(atDeletion)).isEqualTo("ignored");
+    assertThat(running.run(atDeletion)).isEqualTo("ignored");
     assertThat(files("db")).noneMatch(Files::exists);
   }
 
