@@ -388,11 +388,12 @@ public final class SettingsLoader {
     if (used.contains(SettingsTable.API_TOKEN)
         && value(SettingsTable.API_LISTEN) instanceof InetSocketAddress address
         && value(SettingsTable.API_TOKEN) == null
+        && !(value(SettingsTable.API_CLIENT_NETWORKS) instanceof List<?> list && !list.isEmpty())
         && !isLoopback(address)
         && !(isDevelopment() && flags.containsKey(SettingsTable.API_LISTEN.flag()))) {
       problem(
           SettingsTable.API_LISTEN,
-          "api.listen: other machines can reach this address, so the API requires a token; write one to a file and set api.token_file, or listen at 127.0.0.1");
+          "api.listen: other machines can reach this address, so the API requires a token; write one to a file and set api.token_file, or list the networks that may read without it in api.client_networks, or listen at 127.0.0.1");
     }
     if (value(SettingsTable.API_ALLOW) instanceof List<?> users
         && !users.isEmpty()

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.util.IpNetwork;
 import static io.github.serfhandler.app.settings.ValueTypes.address;
 import static io.github.serfhandler.app.settings.ValueTypes.duration;
 import static io.github.serfhandler.app.settings.ValueTypes.endpoints;
@@ -8,6 +9,7 @@ import static io.github.serfhandler.app.settings.ValueTypes.integer;
 import static io.github.serfhandler.app.settings.ValueTypes.keyLayouts;
 import static io.github.serfhandler.app.settings.ValueTypes.mode;
 import static io.github.serfhandler.app.settings.ValueTypes.name;
+import static io.github.serfhandler.app.settings.ValueTypes.networks;
 import static io.github.serfhandler.app.settings.ValueTypes.onOff;
 import static io.github.serfhandler.app.settings.ValueTypes.oneOf;
 import static io.github.serfhandler.app.settings.ValueTypes.pairs;
@@ -252,6 +254,10 @@ public final class SettingsTable {
   public static final Setting<List<String>> API_ALLOW =
       setting("api.allow", users(), "")
           .help("users and %groups that may manage services at api.socket without a token");
+
+  public static final Setting<List<IpNetwork>> API_CLIENT_NETWORKS =
+      setting("api.client_networks", networks(), "")
+          .help("networks that may read the catalog without a token, and register with it");
 
   public static final Setting<Secret> API_TOKEN =
       setting("api.token", new Secret.Type(1, 1), null)

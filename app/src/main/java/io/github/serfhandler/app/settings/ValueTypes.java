@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.util.IpNetwork;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ZonePreference;
@@ -326,6 +327,23 @@ public final class ValueTypes {
           }
         };
     return new ListType<>(user, "USER[,%GROUP...]", ",");
+  }
+
+  /** Returns the type of a list of IP networks and addresses. */
+  static ValueType<List<IpNetwork>> networks() {
+    ValueType<IpNetwork> network =
+        new ValueType<>("CIDR") {
+          @Override
+          public IpNetwork parse(String text) {
+            IpNetwork parsed = IpNetwork.parse(text);
+            if (parsed == null) {
+              throw new InvalidValueException(
+                  text, "is not a network or a host's IP address; use, for example, 10.0.0.0/24");
+            }
+            return parsed;
+          }
+        };
+    return new ListType<>(network, "CIDR[,...]", ", \t");
   }
 
   /** Returns the type of a {@code HOST:PORT} address. The host is not resolved. */

@@ -109,6 +109,7 @@ _serf_handler() {
 |agent|why|ui|doctor|;--api-listen=;
 |agent|why|from-consul|doctor|;--api-socket=;
 |agent|doctor|;--api-allow=;
+|agent|doctor|;--api-client-networks=;
 |agent|doctor|;--api-token=;
 |agent|doctor|;--api-token-file=;FILE
 |agent|ui|doctor|;--api-cert-file=;FILE

@@ -102,6 +102,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "config resign" "watch
 complete -c serf-handler -n '__serf_handler_typed "agent" "why" "ui" "doctor"' -l api-listen -x -d 'listen address of the Consul-compatible HTTP API'
 complete -c serf-handler -n '__serf_handler_typed "agent" "why" "from-consul" "doctor"' -l api-socket -x -d 'Unix socket of the HTTP API, which identifies clients by their user'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-allow -x -d 'users and %groups that may manage services at api.socket without a token'
+complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-client-networks -x -d 'networks that may read the catalog without a token, and register with it'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-token -x -d 'token that HTTP API clients must send; prefer --api-token-file'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-token-file -r -F -d 'file containing the HTTP API token'
 complete -c serf-handler -n '__serf_handler_typed "agent" "ui" "doctor"' -l api-cert-file -r -F -d 'TLS certificate of the HTTP API (PEM); enables HTTPS'

@@ -183,6 +183,8 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-allow=[users and %groups that may manage services at api.socket without a token]:USER\[,%GROUP...\]:()')
   [[ $command == ('agent'|'doctor') ]] &&
+    flags+=('*--api-client-networks=[networks that may read the catalog without a token, and register with it]:CIDR\[,...\]:()')
+  [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-token=[token that HTTP API clients must send; prefer --api-token-file]:KEY:()')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-token-file=[file containing the HTTP API token]:FILE:_files')

@@ -418,6 +418,25 @@ class SettingsLoaderTest {
   }
 
   @Test
+  void clientNetworksLetTheApiListenBeyondLoopback() throws IOException {
+    Path file = write("api: {listen: '0.0.0.0:8500', client_networks: [10.0.0.0/8, 'fd00::1']}\n");
+    Settings settings = SettingsLoader.load(Map.of(), Map.of("--config", file.toString()));
+    assertThat(settings.text(SettingsTable.API_CLIENT_NETWORKS))
+        .isEqualTo("10.0.0.0/8,fd00::1/128");
+    Path empty = write("api: {listen: '0.0.0.0:8500', client_networks: []}\n");
+    assertThat(problems(Map.of(), Map.of("--config", empty.toString())))
+        .singleElement()
+        .asString()
+        .contains("api.token_file", "api.client_networks");
+    for (String text : List.of("10.0.0.0/33", "::/129", "10.0.0.0/", "10/8", "lan", "0.0.0.0")) {
+      assertThat(problems(Map.of(), Map.of("--api-client-networks", text)))
+          .singleElement()
+          .asString()
+          .contains(text, "is not a network");
+    }
+  }
+
+  @Test
   void readsWhoMayRegisterAtTheSocket() throws IOException {
     Path file = write("api: {socket: /run/api.sock, allow: [www-data, 33, '%deploy']}\n");
     Settings settings = SettingsLoader.load(Map.of(), Map.of("--config", file.toString()));

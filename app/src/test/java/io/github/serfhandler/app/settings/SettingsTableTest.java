@@ -182,6 +182,7 @@ class SettingsTableTest {
           case "PATTERN" -> List.of("a/PRODUCT/KEY", "b/PRODUCT/KEY", "c/KEY/PRODUCT");
           case "URL[,URL...]" -> List.of("http://a:1", "https://b:2,http://c:3", "http://[::1]:4");
           case "FORMAT[=PATH]" -> List.of("haproxy", "env=/x.env", "template=a.peb:/b");
+          case "CIDR[,...]" -> List.of("10.0.0.0/8", "fd00::/64,::1/128", "0.0.0.0/0");
           case "MODE" -> List.of("0600", "0640", "0644");
           case "NAME=VALUE" -> List.of("a=1", "b=2", "c=3,4");
           case "HOST:PORT" -> List.of("a:1", "b:2", "c:3");

@@ -1,5 +1,6 @@
 package io.github.serfhandler.network.api;
 
+import io.github.serfhandler.util.IpNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InterfaceAddress;
@@ -40,17 +41,7 @@ final class NodeAddresses {
    */
   record Local(String device, InetAddress address, int prefix) {
     boolean isInSubnet(InetAddress other) {
-      byte[] own = address.getAddress();
-      byte[] theirs = other.getAddress();
-      if (own.length != theirs.length || prefix <= 0) {
-        return false;
-      }
-      for (int bit = 0; bit < prefix; bit++) {
-        if (((own[bit / 8] ^ theirs[bit / 8]) & (0x80 >> bit % 8)) != 0) {
-          return false;
-        }
-      }
-      return true;
+      return prefix > 0 && new IpNetwork(address, prefix).contains(other);
     }
   }
 

@@ -67,6 +67,10 @@ public final class UnusedSettings {
               List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET),
               "the HTTP API is disabled"),
           new Need(
+              List.of(SettingsTable.API_CLIENT_NETWORKS),
+              List.of(SettingsTable.API_LISTEN),
+              "the HTTP API has no TCP port"),
+          new Need(
               List.of(
                   SettingsTable.DNS_DOMAIN,
                   SettingsTable.DNS_TTL,
