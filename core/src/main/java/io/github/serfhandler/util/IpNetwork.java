@@ -2,6 +2,7 @@ package io.github.serfhandler.util;
 
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
+
 /**
  * An IPv4 or IPv6 network, such as {@code 10.0.0.0/24}. Immutable.
  *

@@ -1,6 +1,6 @@
 package io.github.serfhandler.util;
 
-import java.io.ByteArrayOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -34,6 +34,12 @@ public final class TimedExchange {
     Socket wrap(Socket connected) throws IOException;
   }
 
+  /** Consumes a response while it arrives. */
+  @FunctionalInterface
+  public interface Reader<T> {
+    T read(InputStream response) throws IOException;
+  }
+
   private TimedExchange() {}
 
   /**
@@ -46,44 +52,68 @@ public final class TimedExchange {
    */
   public static byte[] run(SocketAddress server, byte[] request, int maxBytes, Duration timeout)
       throws IOException, InterruptedException {
-    return run(server, null, request, maxBytes, timeout);
+    return run(server, null, request, timeout, response -> response.readNBytes(maxBytes));
   }
 
-  /** Performs the exchange over TLS, unless {@code tls} is null. */
-  public static byte[] run(
-      SocketAddress server, @Nullable Tls tls, byte[] request, int maxBytes, Duration timeout)
+  /** Passes the response to a reader. The exchange uses TLS unless {@code tls} is null. */
+  public static <T> T run(
+      SocketAddress server, @Nullable Tls tls, byte[] request, Duration timeout, Reader<T> reader)
       throws IOException, InterruptedException {
     try (SocketChannel channel =
-        server instanceof UnixDomainSocketAddress
-            ? SocketChannel.open(StandardProtocolFamily.UNIX)
-            : SocketChannel.open()) {
-      long end = System.nanoTime() + MAX_TIMEOUTS * timeout.toNanos();
-      CompletableFuture<Void> timer = closeAfter(channel, timeout.toNanos());
-      try {
-        boolean unused = channel.connect(server);
-        Socket secure = tls == null ? null : tls.wrap(channel.socket());
-        (secure == null ? Channels.newOutputStream(channel) : secure.getOutputStream())
-            .write(request);
-        InputStream in =
-            secure == null ? Channels.newInputStream(channel) : secure.getInputStream();
-        ByteArrayOutputStream response = new ByteArrayOutputStream();
-        while (true) {
-          byte[] part = in.readNBytes(Math.min(PROGRESS_BYTES, maxBytes - response.size()));
-          response.writeBytes(part);
-          if (part.length < PROGRESS_BYTES) {
-            return response.toByteArray();
-          }
-          boolean unusedCancelled = timer.cancel(false);
-          timer = closeAfter(channel, Math.min(timeout.toNanos(), end - System.nanoTime()));
-        }
-      } finally {
-        boolean unused = timer.cancel(false);
-      }
+            server instanceof UnixDomainSocketAddress
+                ? SocketChannel.open(StandardProtocolFamily.UNIX)
+                : SocketChannel.open();
+        TimedInput input = new TimedInput(channel, timeout)) {
+      boolean unused = channel.connect(server);
+      Socket secure = tls == null ? null : tls.wrap(channel.socket());
+      (secure == null ? Channels.newOutputStream(channel) : secure.getOutputStream())
+          .write(request);
+      return reader.read(
+          input.from(secure == null ? Channels.newInputStream(channel) : secure.getInputStream()));
     } catch (ClosedByInterruptException e) {
       boolean unused = Thread.interrupted();
       throw new InterruptedException("while waiting for " + server);
     } catch (ClosedChannelException e) {
       throw new SocketTimeoutException("no response within " + timeout.toSeconds() + " s");
+    }
+  }
+
+  /** Closes a channel when its response makes no progress. Only reads of arrays count. */
+  private static final class TimedInput extends FilterInputStream {
+    private final SocketChannel channel;
+    private final long timeoutNanos;
+    private final long end;
+    private CompletableFuture<Void> timer;
+    private int progress;
+
+    TimedInput(SocketChannel channel, Duration timeout) {
+      super(InputStream.nullInputStream());
+      this.channel = channel;
+      this.timeoutNanos = timeout.toNanos();
+      this.end = System.nanoTime() + MAX_TIMEOUTS * timeoutNanos;
+      this.timer = closeAfter(channel, timeoutNanos);
+    }
+
+    InputStream from(InputStream source) {
+      in = source;
+      return this;
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      int count = in.read(buffer, offset, length);
+      progress += count;
+      if (progress >= PROGRESS_BYTES) {
+        progress %= PROGRESS_BYTES;
+        boolean unused = timer.cancel(false);
+        timer = closeAfter(channel, Math.min(timeoutNanos, end - System.nanoTime()));
+      }
+      return count;
+    }
+
+    @Override
+    public void close() {
+      boolean unused = timer.cancel(false);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.util.IpNetwork;
 import static io.github.serfhandler.app.settings.ValueTypes.address;
 import static io.github.serfhandler.app.settings.ValueTypes.duration;
 import static io.github.serfhandler.app.settings.ValueTypes.endpoints;
@@ -29,6 +28,7 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.source.ValueFormat;
+import io.github.serfhandler.util.IpNetwork;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.util.IpNetwork;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ZonePreference;
@@ -11,6 +10,7 @@ import io.github.serfhandler.config.validation.SchemaException;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.IpNetwork;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import io.github.serfhandler.util.advice.ValueSuggestions;
 import java.net.InetSocketAddress;

@@ -111,9 +111,13 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     }
   }
 
+  public boolean hasSystemd() {
+    return Files.isDirectory(path("/run/systemd/system"));
+  }
+
   /** Fails unless systemd manages this machine. */
   public void requireSystemd(String command) {
-    if (!Files.isDirectory(path("/run/systemd/system"))) {
+    if (!hasSystemd()) {
       throw new FailedException(
           "%s needs systemd, which is not running on this machine; set it up manually, as described in \"Use an existing Serf cluster\" in the manual"
               .formatted(command));
@@ -138,7 +142,7 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
   }
 
   /** Clears the state "failed", which Serf has after it was stopped without leaving. */
-  void resetFailed(String unit) throws InterruptedException {
+  public void resetFailed(String unit) throws InterruptedException {
     if (!isContainer()) {
       // The command fails if the unit has stopped cleanly and is no longer loaded.
       ProgramResult unused = programs.run(List.of("systemctl", "reset-failed", unit));
@@ -147,8 +151,13 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
 
   /** Returns how often systemd has restarted a unit because its process had exited. */
   int restarts(String unit) throws InterruptedException {
-    List<String> argv = List.of(serviceManager(), "show", "--property=NRestarts", "--value", unit);
-    return Math.max(0, Addresses.number(String.join("", programs.run(argv).output())));
+    return Math.max(0, Addresses.number(property(unit, "NRestarts")));
+  }
+
+  /** Returns the value of a property of a unit; empty if it has none. */
+  public String property(String unit, String name) throws InterruptedException {
+    List<String> argv = List.of(serviceManager(), "show", "--property=" + name, "--value", unit);
+    return String.join("", programs.run(argv).output());
   }
 
   /** Returns the last lines that the processes of a unit have logged, joined into one line. */
@@ -167,7 +176,7 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
   }
 
   /** Runs {@code systemctl}, and throws a {@link FailedException} with its output if it fails. */
-  void systemctl(String... arguments) throws InterruptedException {
+  public void systemctl(String... arguments) throws InterruptedException {
     List<String> argv = new ArrayList<>(List.of(serviceManager()));
     argv.addAll(List.of(arguments));
     run(argv);

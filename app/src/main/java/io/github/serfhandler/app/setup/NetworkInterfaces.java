@@ -3,6 +3,7 @@ package io.github.serfhandler.app.setup;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.IpNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -121,6 +123,21 @@ public record NetworkInterfaces(List<Address> addresses) {
     }
     found.sort(Comparator.comparing(Address::device));
     return new NetworkInterfaces(found);
+  }
+
+  /** Returns the subnets of the private addresses, in CIDR notation. */
+  public List<String> privateNetworks() throws IOException {
+    Set<String> networks = new TreeSet<>();
+    for (Address one : addresses) {
+      byte[] bytes = one.ip.getAddress();
+      for (int bit = one.prefix; bit < one.bits(); bit++) {
+        bytes[bit / Byte.SIZE] &= (byte) ~(0x80 >> (bit % Byte.SIZE));
+      }
+      if (one.isPrivate() && one.prefix > 0) {
+        networks.add(new IpNetwork(InetAddress.getByAddress(bytes), one.prefix).toString());
+      }
+    }
+    return List.copyOf(networks);
   }
 
   private static Set<InetAddress> unstableV6() throws IOException {

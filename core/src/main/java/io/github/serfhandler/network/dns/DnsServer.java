@@ -12,12 +12,19 @@ import java.lang.System.Logger.Level;
 import java.net.BindException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,6 +39,10 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread serves UDP, one accepts TCP connections, and each connection has its own thread. A
  * connection is closed after 30 s without a query. When there are too many connections, the oldest
  * is closed.
+ *
+ * <p>A client ignores a UDP response that comes from another address than the one it has queried,
+ * and Java cannot tell that address at a wildcard socket. With {@code 0.0.0.0}, each address of the
+ * machine therefore gets a socket and a thread of its own.
  */
 public final class DnsServer implements AutoCloseable {
   private static final int MAX_QUERY_BYTES = 4096;
@@ -51,6 +62,7 @@ public final class DnsServer implements AutoCloseable {
   private final DnsSettings settings;
   private final Logger log;
   private final DatagramSocket udp = new DatagramSocket(null);
+  private final Map<InetAddress, DatagramSocket> udpByAddress = new ConcurrentHashMap<>();
   private final ServerSocket tcp = new ServerSocket();
 
   private final int maxConnections = OpenFiles.connections(MAX_CONNECTIONS, FILES_SHARE);
@@ -70,6 +82,9 @@ public final class DnsServer implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable DnsZone zone;
 
+  @GuardedBy("this")
+  private long nextScan = System.nanoTime();
+
   private DnsServer(DnsSettings settings, Logger log) throws IOException {
     this.settings = settings;
     this.log = log;
@@ -85,9 +100,8 @@ public final class DnsServer implements AutoCloseable {
       DnsServer server = new DnsServer(settings, log);
       try {
         server.tcp.bind(settings.listen());
-        server.udp.bind(server.tcp.getLocalSocketAddress());
-        server.udp.setReceiveBufferSize(RECEIVE_BUFFER);
-        startThread("dns-udp", server::serveUdp);
+        server.openUdp(server.udp, server.tcp.getInetAddress());
+        server.followAddresses();
         startThread("dns-tcp", server::accept);
         return server;
       } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -95,6 +109,44 @@ public final class DnsServer implements AutoCloseable {
         boolean isAnyPort = settings.listen().getPort() == 0;
         if (!isAnyPort || tries == PORT_TRIES || !(e instanceof BindException)) {
           throw e;
+        }
+      }
+    }
+  }
+
+  private void openUdp(DatagramSocket socket, InetAddress address) throws IOException {
+    // Unlike SO_REUSEADDR, this option does not let other users share the port.
+    socket.setOption(StandardSocketOptions.SO_REUSEPORT, tcp.getInetAddress().isAnyLocalAddress());
+    socket.bind(new InetSocketAddress(address, tcp.getLocalPort()));
+    socket.setReceiveBufferSize(RECEIVE_BUFFER);
+    startThread("dns-udp", () -> serveUdp(socket));
+  }
+
+  /** Beside a wildcard socket, keeps a socket for each address. Acts at most once a second. */
+  private synchronized void followAddresses() throws IOException {
+    if (!tcp.getInetAddress().isAnyLocalAddress()
+        || udp.isClosed()
+        || System.nanoTime() - nextScan < 0) {
+      return;
+    }
+    nextScan = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    List<InetAddress> addresses =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(one -> one instanceof Inet4Address || !one.isLinkLocalAddress())
+            .toList();
+    udpByAddress.entrySet().stream()
+        .filter(one -> !addresses.contains(one.getKey()))
+        .forEach(one -> one.getValue().close());
+    udpByAddress.values().removeIf(DatagramSocket::isClosed);
+    for (InetAddress address : addresses) {
+      if (!udpByAddress.containsKey(address)) {
+        DatagramSocket socket = new DatagramSocket(null);
+        udpByAddress.put(address, socket);
+        try {
+          openUdp(socket, address);
+        } catch (IOException e) {
+          socket.close(); // The address is not usable yet; the next scan tries again.
         }
       }
     }
@@ -129,18 +181,21 @@ public final class DnsServer implements AutoCloseable {
     next.set(snapshot);
   }
 
-  private void serveUdp() {
+  private void serveUdp(DatagramSocket socket) {
     // Load the library's classes now, or the first client would wait for that and might time out.
     DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
     byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);
     DatagramPacket packet = new DatagramPacket(new byte[MAX_QUERY_BYTES], MAX_QUERY_BYTES);
-    while (!udp.isClosed()) {
+    while (!socket.isClosed()) {
       try {
         packet.setLength(MAX_QUERY_BYTES);
-        udp.receive(packet);
+        socket.receive(packet);
+        if (socket.equals(udp)) {
+          followAddresses(); // At a wildcard socket, only queries to a new address arrive.
+        }
         byte[] response = respond(Arrays.copyOf(packet.getData(), packet.getLength()), false);
         if (response != null) {
-          udp.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
+          socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
         }
       } catch (IOException e) { // For example, the client's port is 0 or its network unreachable.
         log.log(Level.DEBUG, "cannot respond to a DNS query: " + e);
@@ -215,8 +270,9 @@ public final class DnsServer implements AutoCloseable {
 
   /** Closes the ports and all connections. */
   @Override
-  public void close() {
+  public synchronized void close() {
     udp.close();
+    udpByAddress.values().forEach(DatagramSocket::close);
     close(tcp);
     connections.forEach(this::close);
   }

@@ -17,7 +17,9 @@ import io.github.serfhandler.util.TimedExchange;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.net.SocketAddress;
+import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,10 +39,13 @@ import org.jspecify.annotations.Nullable;
  * responses are not chunked, and follows no redirects, so the token reaches no other server.
  */
 final class ApiClient {
-  private static final int MAX_MIB = 48;
-  private static final int MAX_BYTES = MAX_MIB << 20;
+  /** Limits a response that is read as a whole, and each element of a list. */
+  private static final int MAX_BYTES = 48 << 20;
+
   private static final int MAX_HEAD_BYTES = 16 << 10;
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final String MALFORMED =
+      "the response is incomplete, too large, or not from Consul's API";
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** A response with another status than 200. */
   static final class Rejection extends IOException {
@@ -112,53 +117,61 @@ final class ApiClient {
 
   private <T> T get(String path, Function<JsonValue, T> type)
       throws IOException, InterruptedException {
-    try {
-      return type.apply(JsonValue.parse(send("GET", path, "").readAllBytes()));
-    } catch (JsonException e) {
-      throw malformed(path);
-    }
+    return send("GET", path, "", body -> type.apply(JsonValue.parse(body.readNBytes(MAX_BYTES))));
   }
 
   /** Converts an array of objects one at a time, because the whole may not fit the heap. */
   <T> List<T> list(String path, Function<JsonValue, T> converter)
       throws IOException, InterruptedException {
-    try {
-      JsonArrayReader reader = new JsonArrayReader(send("GET", path, ""), MAX_BYTES / 8);
-      List<T> all = new ArrayList<>();
-      for (var next = reader.next(); next.isPresent(); next = reader.next()) {
-        all.add(converter.apply(next.get()));
-      }
-      return all;
-    } catch (JsonException e) {
-      throw malformed(path);
-    }
+    return send(
+        "GET",
+        path,
+        "",
+        body -> {
+          JsonArrayReader reader = new JsonArrayReader(body, MAX_BYTES / 8);
+          List<T> all = new ArrayList<>();
+          for (var next = reader.next(); next.isPresent(); next = reader.next()) {
+            all.add(converter.apply(next.get()));
+          }
+          return all;
+        });
   }
 
   void put(String path, JsonObject body) throws IOException, InterruptedException {
-    send("PUT", path, body.compact()).close();
+    byte[] unused = send("PUT", path, body.compact(), response -> response.readNBytes(MAX_BYTES));
   }
 
-  private InputStream send(String method, String path, String body)
+  /** Encodes a part of a URL, except for its slashes. */
+  static String encode(String value) {
+    return URLEncoder.encode(value, UTF_8).replace("+", "%20").replace("%2F", "/");
+  }
+
+  private <T> T send(String method, String path, String body, TimedExchange.Reader<T> reader)
       throws IOException, InterruptedException {
     StringBuilder request = new StringBuilder(method + " " + path + " HTTP/1.0\r\n");
     Map<String, String> all = new TreeMap<>(headers);
     all.putIfAbsent("Host", "localhost");
     all.put("Content-Length", Integer.toString(body.getBytes(UTF_8).length));
     all.forEach((header, value) -> request.append(header + ": " + value + "\r\n"));
-    byte[] response;
+    byte[] bytes = (request + "\r\n" + body).getBytes(UTF_8);
     try {
-      response =
-          TimedExchange.run(
-              server, tls, (request + "\r\n" + body).getBytes(UTF_8), MAX_BYTES, TIMEOUT);
+      return TimedExchange.run(server, tls, bytes, TIMEOUT, in -> reader.read(body(path, in)));
+    } catch (Rejection e) {
+      throw e;
     } catch (IOException e) {
       throw new IOException(failure(path, FailedException.describe(e)), e);
+    } catch (JsonException e) {
+      // The parser's message may quote a secret.
+      throw new IOException(failure(path, MALFORMED));
     }
-    String start = new String(response, 0, Math.min(response.length, MAX_HEAD_BYTES), ISO_8859_1);
+  }
+
+  private InputStream body(String path, InputStream response) throws IOException {
+    byte[] head = response.readNBytes(MAX_HEAD_BYTES);
+    String start = new String(head, ISO_8859_1);
     int offset = start.indexOf("\r\n\r\n") + 4;
     if (offset < 4 || !start.matches("(?s)HTTP/1\\.[01] \\d{3} .*")) {
-      throw malformed(path);
-    } else if (response.length == MAX_BYTES) {
-      throw new IOException(failure(path, "the response exceeds " + MAX_MIB + " MiB"));
+      throw new IOException(MALFORMED);
     }
     int status = Integer.parseInt(start, 9, 12, 10);
     if (status != 200) {
@@ -168,12 +181,8 @@ final class ApiClient {
       throw new Rejection(
           status, failure(path, "status " + status + " " + SafeText.quote(reason, 300)));
     }
-    return new ByteArrayInputStream(response, offset, response.length - offset);
-  }
-
-  /** Omits the parser's message, which may quote a secret. */
-  private IOException malformed(String path) {
-    return new IOException(failure(path, "the response is incomplete, or not from Consul's API"));
+    return new SequenceInputStream(
+        new ByteArrayInputStream(head, offset, head.length - offset), response);
   }
 
   private String failure(String path, String reason) {

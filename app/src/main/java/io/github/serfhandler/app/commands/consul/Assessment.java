@@ -1,39 +1,29 @@
 package io.github.serfhandler.app.commands.consul;
 
-import static io.github.serfhandler.app.commands.consul.ConsulJson.field;
-import static io.github.serfhandler.app.commands.consul.ConsulJson.fields;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.isSet;
-import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
-import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Reports the features that a Consul cluster uses, and what each means for the move. */
-record Assessment(
-    ConsulAgent consul, ConsulDirectories files, Settings settings, Findings findings) {
+record Assessment(ConsulAgent consul, Settings settings, Findings findings) {
   void run(CopyPlan plan) throws InterruptedException {
     services(plan);
     findings.inspect(this::sessions, "sessions");
     findings.inspect(this::catalog, "mesh", "external-services");
     findings.inspect(this::queries, "prepared-queries");
     findings.inspect(this::datacenters, "datacenters");
-    acls();
-    watches();
-    dns();
-    keys();
-    clientSettings();
+    findings.inspect(this::keys, "keys");
     findings.step(
         "fail-open",
         "if all instances of a service fail, serf-handler keeps them in rotation",
@@ -44,19 +34,6 @@ record Assessment(
           "namespaces",
           "only one namespace and partition of Consul Enterprise were read",
           "Check the others yourself; serf-handler has neither.");
-    }
-  }
-
-  /** Reports the names, addresses and permissions that clients will miss after the switch. */
-  void clientSettings() throws InterruptedException {
-    identity();
-    listeners();
-    if (!settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty()
-        && settings.origin(SettingsTable.SIGNING_KEY_FILE).source() == Origin.Source.DEFAULT) {
-      findings.step(
-          "signatures",
-          "this cluster accepts only signed values, and this machine has no signing key",
-          "If clients write keys here, set config.signing_key_file. Import with --signing-key=FILE.");
     }
   }
 
@@ -121,11 +98,10 @@ record Assessment(
         "external-services",
         nodes.stream()
             .filter(node -> node.agentStatus().isEmpty())
-            .flatMap(
-                node -> node.health().keySet().stream().map(name -> name + " on " + node.name()))
+            .flatMap(node -> node.services().stream().map(name -> name + " on " + node.name()))
             .toList(),
         consul.seesAll(),
-        "Define each on a Consul agent, with its IP address and a check, and deregister the external node.");
+        "Define each on a Consul agent, with its address and a check, and deregister the external node.");
   }
 
   private void queries() throws IOException, InterruptedException {
@@ -164,145 +140,17 @@ record Assessment(
     }
   }
 
-  private void identity() throws InterruptedException {
-    JsonValue ours;
-    try {
-      ours = field(ApiClient.ofDaemon(settings).object("/v1/agent/self"), "Config");
-    } catch (IOException e) {
-      ours = JsonObject.EMPTY; // Before init or join, both names are steps.
+  private void keys() throws IOException, InterruptedException {
+    Map<String, JsonValue> keys = KeyInventory.ofConsul(consul, findings);
+    if (keys.isEmpty() && consul.seesAll()) {
+      findings.ok("keys", "Consul has none");
+      return;
     }
-    name("datacenter", text(consul.config(), "Datacenter"), text(ours, "Datacenter"), "--product");
-    name("node-name", text(consul.config(), "NodeName"), text(ours, "NodeName"), "--name");
-    List<String> meta =
-        fields(field(consul.self(), "Meta")).keySet().stream()
-            .filter(name -> !name.startsWith("consul-"))
-            .toList();
-    if (!meta.isEmpty()) {
-      findings.step(
-          "node-meta",
-          "node_meta is not copied: " + Findings.names(meta),
-          "If clients select nodes by it, add it to the tags of the Serf agent.");
-    }
-  }
-
-  private void name(String topic, String theirs, String ours, String option) {
-    if (theirs.equalsIgnoreCase(ours)) {
-      findings.ok(topic, "both use " + ours);
-    } else {
-      findings.step(
-          topic,
-          "Consul uses " + theirs + (ours.isEmpty() ? "" : ", but serf-handler uses " + ours),
-          "To keep DNS names and requests valid, run init or join with %s=%s"
-              .formatted(option, theirs));
-    }
-  }
-
-  private void acls() {
-    if (consul.visibility() == ConsulAgent.Visibility.NO_ACLS) {
-      findings.ok("acls", "not in use");
-    } else {
-      findings.step(
-          "acls",
-          "tokens and policies do not move, so every local user can read keys and register services",
-          "To restrict that, set api.token_file, and give that one token to the node's clients.");
-    }
-  }
-
-  private void watches() {
-    List<JsonValue> watches =
-        files.watches.isEmpty() ? items(consul.config(), "Watches") : files.watches;
-    if (!watches.isEmpty()) {
-      findings.step(
-          "watches",
-          "the watches of this agent (" + watches.size() + ") stop with Consul",
-          "Run each as a service with consul watch, which works with serf-handler, or write a handler.");
-    } else if (files.errors.isEmpty()) {
-      findings.ok("watches", "this agent has none");
-    } else {
-      findings.unknown("watches", "not all files of Consul could be read", "");
-    }
-  }
-
-  private void dns() {
-    findings.ok("dns", "the domain is " + consul.domain());
-    if (!isSet(consul.config(), "DNSRecursors")) {
-      findings.ok("recursors", "not in use");
-    }
-    setting(
-        "recursors",
-        "DNSRecursors",
-        "recursors",
-        "serf-handler resolves no external names. Let a local resolver forward the domain: serf-handler dns setup");
-    setting(
-        "dns",
-        "DNSAltDomain",
-        "alt_domain",
-        "serf-handler serves one domain. Change the clients that use this one.");
-    setting("dns", "DNSServiceTTL", "service_ttl", "Set dns.ttl, which applies to all services.");
-    setting("dns", "DNSNodeTTL", "node_ttl", "Set dns.node_ttl.");
-    setting(
-        "dns",
-        "DNSOnlyPassing",
-        "only_passing",
-        "Instances with a warning stay in DNS. Make their checks fail instead.");
-    if (consul.addressLimit() > 0) {
-      findings.ok("dns", "--write sets dns.a_record_limit to " + consul.addressLimit());
-    }
-  }
-
-  private void setting(String topic, String field, String name, String step) {
-    if (isSet(consul.config(), field)) {
-      findings.step(topic, "Consul's %s is %s".formatted(name, text(consul.config(), field)), step);
-    }
-  }
-
-  private void listeners() {
-    listener(
-        "HTTPAddrs",
-        "HTTP",
-        "127.0.0.1:8500",
-        "At the switch, set api.listen or api.socket accordingly. Beyond loopback, all clients need the token in api.token_file.");
-    listener(
-        "HTTPSAddrs",
-        "HTTPS",
-        "",
-        "Set api.cert_file and api.key_file. The API then has no HTTP port, and verifies no client certificates.");
-    listener(
-        "DNSAddrs",
-        "DNS",
-        "127.0.0.1:8600",
-        "At the switch, set dns.listen accordingly, and dns.bridge for containers.");
-  }
-
-  private void listener(String field, String protocol, String usual, String step) {
-    List<String> addresses =
-        texts(consul.config(), field).stream()
-            .map(one -> one.replaceFirst("^(tcp|udp)://", ""))
-            .distinct()
-            .toList();
-    if (!addresses.stream().allMatch(usual::equals)) {
-      findings.step(
-          "addresses",
-          "Consul serves %s at %s (client_addr, addresses, ports)"
-              .formatted(protocol, Findings.names(addresses)),
-          step);
-    }
-  }
-
-  private void keys() {
     findings.step(
         "keys",
         "keys are copied separately, once for the cluster",
-        "consul kv export | serf-handler config import --wait");
-    findings.step(
-        "kv-writers",
-        "Consul does not show who writes keys; without a token, consul kv put will get status 403",
-        """
-        On each machine that writes keys, run:
-          install -m 640 -g serf-handler /dev/null /etc/serf-handler/api.token
-          openssl rand -hex 32 >/etc/serf-handler/api.token
-        Set api.token_file to that file and reload. All its clients then need the token in CONSUL_HTTP_TOKEN.
-        Root can instead write without a token: curl --unix-socket /run/serf-handler/api.sock -X PUT localhost/v1/kv/KEY -d VALUE
-        """);
+        settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty()
+            ? "After init or join, on one machine:\n$ consul kv export | serf-handler config import --wait"
+            : "Import Consul's export with your signing key; see:\n$ serf-handler help config import");
   }
 }

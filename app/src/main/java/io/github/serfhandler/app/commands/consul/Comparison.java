@@ -4,13 +4,13 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.field;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.isSet;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
 
+import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,14 +18,15 @@ import java.util.TreeSet;
 
 /**
  * Compares Consul with the daemon, in both directions. This node's services and checks come from
- * the agent endpoints, which fail-open does not affect. Other nodes are compared by the number and
- * health of their instances, which reveals those that have not been copied.
+ * the agent endpoints, which fail-open does not affect. {@link CatalogComparison} covers all nodes.
  */
-record Comparison(ConsulAgent consul, ApiClient daemon, Findings findings) {
+record Comparison(
+    ConsulAgent consul, ConsulDirectories files, ApiClient daemon, Findings findings) {
   /** The fields whose values are never printed. */
-  private static final Set<String> HIDDEN = Set.of("Value", "Meta");
+  private static final Set<String> HIDDEN =
+      Set.of("Value", "Meta", "HTTP", "Header", "Body", "Args");
 
-  void run() throws InterruptedException {
+  void run(Settings settings) throws InterruptedException {
     findings.inspect(
         () ->
             compare(
@@ -38,34 +39,49 @@ record Comparison(ConsulAgent consul, ApiClient daemon, Findings findings) {
                 "Tags",
                 "Meta"),
         "services");
+    findings.inspect(this::checks, "checks");
+    findings.inspect(new CatalogComparison(this, settings)::run, "cluster");
     findings.inspect(
         () ->
             compare(
-                "checks",
-                withCommonTypes(consul.checks()),
-                withCommonTypes(daemon.object("/v1/agent/checks").members()),
-                "ServiceID",
-                "Type",
-                "Status"),
-        "checks");
-    findings.inspect(this::cluster, "cluster");
-    findings.inspect(this::compareKeys, "keys");
+                "keys",
+                KeyInventory.ofConsul(consul, findings),
+                KeyInventory.ofDaemon(daemon),
+                "Flags",
+                "Value"),
+        "keys");
   }
 
-  private void compareKeys() throws IOException, InterruptedException {
-    Map<String, JsonValue> theirs = keys(consul.api(), "&stale");
-    compare("keys", theirs, keys(daemon, ""), "Flags", "Value");
-    theirs.keySet().stream()
-        .filter(name -> name.contains("\\"))
-        .forEach(
-            name ->
-                findings.blocks(
-                    "keys",
-                    name + " has a backslash, which serf-handler rejects in URLs",
-                    "Rename the key."));
+  private void checks() throws IOException, InterruptedException {
+    Map<String, JsonValue> checks = daemon.object("/v1/agent/checks").members();
+    compare(
+        "checks",
+        withCommonTypes(consul.checks()),
+        withCommonTypes(checks),
+        "ServiceID",
+        "Type",
+        "Status");
+    Map<String, JsonValue> theirs = new TreeMap<>();
+    Map<String, JsonValue> ours = new TreeMap<>();
+    for (String id : consul.checks().keySet()) {
+      JsonValue own = checks.getOrDefault(id, JsonObject.EMPTY);
+      ConsulDirectories.CheckSource source = files.checks.get(id);
+      if (!isSet(own, "Definition")) {
+        continue; // It is missing, which is reported above, or stands for maintenance mode.
+      } else if (source == null) {
+        findings.unknown(
+            "check-settings", "cannot find Consul's definition of " + id, CopyPlan.READ_STEP);
+        continue;
+      }
+      theirs.put(id, CheckSettings.effective(source.json()));
+      ours.put(id, CheckSettings.effective(field(own, "Definition")));
+    }
+    CheckSettings.excuseDefaults(theirs, ours, findings);
+    compare("check-settings", theirs, ours, CheckSettings.FIELDS.toArray(String[]::new));
   }
 
-  private void compare(
+  /** Reports the entries that only one system has, and those that differ in the named fields. */
+  void compare(
       String topic, Map<String, JsonValue> theirs, Map<String, JsonValue> ours, String... names) {
     List<String> differences = new ArrayList<>();
     Set<String> ids = new TreeSet<>(theirs.keySet());
@@ -104,14 +120,7 @@ record Comparison(ConsulAgent consul, ApiClient daemon, Findings findings) {
 
   private static Map<String, JsonValue> withoutMarks(Map<String, JsonValue> services) {
     Map<String, JsonValue> all = new HashMap<>(services);
-    all.replaceAll(
-        (id, service) ->
-            service
-                .asObject()
-                .with(
-                    "Meta",
-                    ConsulJson.select(
-                        field(service, "Meta"), name -> !name.equals(RegistrationCopier.MARK))));
+    all.replaceAll((id, service) -> RegistrationCopier.unmarked(service));
     return all;
   }
 
@@ -129,79 +138,5 @@ record Comparison(ConsulAgent consul, ApiClient daemon, Findings findings) {
                 ? check
                 : check.asObject().without("Type"));
     return all;
-  }
-
-  private void cluster() throws IOException, InterruptedException {
-    Map<String, String> addresses = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    daemon
-        .list("/v1/catalog/nodes", node -> node)
-        .forEach(node -> addresses.put(text(node, "Node"), text(node, "Address")));
-    Map<String, JsonValue> theirs = new HashMap<>();
-    for (CatalogNode node : consul.nodes()) {
-      // A machine may have another name in serf-handler.
-      String name =
-          addresses.containsKey(node.name())
-              ? node.name()
-              : addresses.entrySet().stream()
-                  .filter(one -> one.getValue().equals(node.address()))
-                  .map(Map.Entry::getKey)
-                  .findFirst()
-                  .orElse(node.name());
-      addInstances(theirs, name, node.health());
-      if (!addresses.containsKey(name)
-          && !node.isServer()
-          && node.agentStatus().equals("passing")) {
-        theirs.put("the node " + name, JsonObject.EMPTY);
-      }
-    }
-    // The first list has a check for every instance. Only the second is unaffected by fail-open.
-    Map<String, List<JsonValue>> checks = new HashMap<>();
-    Set<String> needed = Set.of("Node", "ServiceID", "ServiceName", "Status");
-    for (String state : List.of("any", "critical")) {
-      for (JsonValue check :
-          daemon.list(
-              "/v1/health/state/" + state, one -> ConsulJson.select(one, needed::contains))) {
-        checks.computeIfAbsent(text(check, "Node"), unused -> new ArrayList<>()).add(check);
-      }
-    }
-    Map<String, JsonValue> ours = new HashMap<>();
-    checks.forEach(
-        (node, all) -> {
-          Map<String, String> names = new HashMap<>();
-          all.forEach(check -> names.put(text(check, "ServiceID"), text(check, "ServiceName")));
-          names.remove("");
-          addInstances(ours, node, CatalogNode.summarize(names, all));
-        });
-    compare("cluster", theirs, ours, "Health");
-  }
-
-  private static void addInstances(
-      Map<String, JsonValue> all, String node, Map<String, String> health) {
-    health.forEach(
-        (service, summary) ->
-            all.put(
-                service + " on " + node.toLowerCase(Locale.ROOT),
-                JsonObject.builder().put("Health", summary).build()));
-  }
-
-  /** Returns the flags and the hash of the value of each key. */
-  private static Map<String, JsonValue> keys(ApiClient api, String options)
-      throws IOException, InterruptedException {
-    Map<String, JsonValue> keys = new HashMap<>();
-    try {
-      api.list(
-              "/v1/kv/?recurse" + options,
-              pair ->
-                  ConsulJson.select(pair, Set.of("Key", "Flags")::contains)
-                      .with("Value", JsonValue.of(JsonValue.of(text(pair, "Value")).sha256())))
-          .forEach(pair -> keys.put(pair.required("Key").asText(), pair));
-    } catch (ApiClient.Rejection e) {
-      // Status 404 means that there are no keys, unless the daemon names the setting that hides
-      // them.
-      if (e.status != 404 || String.valueOf(e.getMessage()).contains("api.kv")) {
-        throw e;
-      }
-    }
-    return keys;
   }
 }

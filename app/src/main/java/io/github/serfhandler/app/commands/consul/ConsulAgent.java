@@ -4,10 +4,13 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.field;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.isSet;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
+import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -108,8 +111,22 @@ record ConsulAgent(
         .toList();
   }
 
+  /** Returns the addresses in a field such as {@code DNSAddrs}, without their protocols. */
+  List<String> addresses(String field) {
+    return texts(config(), field).stream()
+        .map(one -> one.replaceFirst("^\\w+://", ""))
+        .distinct()
+        .toList();
+  }
+
   static String maintenanceId(String serviceId) {
     return serviceId.isEmpty() ? "_node_maintenance" : "_service_maintenance:" + serviceId;
+  }
+
+  /** Returns whether a service has an IP address that is not this machine's. */
+  static boolean hasForeignAddress(JsonValue service) {
+    InetAddress address = Addresses.parse(text(service, "Address"));
+    return address != null && !SettingsEditor.canBind(address, 0);
   }
 
   static boolean isMesh(JsonValue service) {

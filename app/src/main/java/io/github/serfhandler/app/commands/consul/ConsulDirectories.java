@@ -41,8 +41,8 @@ final class ConsulDirectories {
   /** A shorter secret would match unrelated text. */
   private static final int MIN_SECRET_LENGTH = 12;
 
-  private static final Set<String> DURATIONS =
-      Set.of("Interval", "Timeout", "TTL", "DeregisterCriticalServiceAfter");
+  static final List<String> DURATIONS =
+      List.of("Interval", "Timeout", "TTL", "DeregisterCriticalServiceAfter");
 
   /**
    * The definition of a check.

@@ -54,6 +54,17 @@ final class ConsulJson {
         .orElse("");
   }
 
+  /**
+   * Returns a nested field, such as {@code Member.Addr}, as text; empty if it is missing or empty.
+   */
+  static String at(JsonValue json, String path) {
+    JsonValue value = json;
+    for (String name : path.split("\\.", -1)) {
+      value = field(value, name);
+    }
+    return value.equals(JsonArray.EMPTY) || value.equals(JsonObject.EMPTY) ? "" : plain(value);
+  }
+
   /** Returns the elements of fields that each hold an array or a single value. */
   static List<JsonValue> items(JsonValue json, String... names) {
     return Stream.of(names)

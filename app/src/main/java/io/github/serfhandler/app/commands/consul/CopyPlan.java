@@ -3,9 +3,7 @@ package io.github.serfhandler.app.commands.consul;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.field;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.isSet;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
-import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
-import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -13,19 +11,12 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
-import io.github.serfhandler.util.Addresses;
-import java.net.InetAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which of this node's services and checks can be copied. Unchanged after construction.
@@ -50,8 +41,8 @@ final class CopyPlan {
   private static final Set<String> OMITTED_CHECK_FIELDS =
       Set.of(
           "token", "id", "checkid", "name", "serviceid", "namespace", "partition", "outputmaxsize");
-  private static final String READ_STEP =
-      "Run this command as root, with --consul-config=PATH for each -config-dir and -config-file of Consul.";
+  static final String READ_STEP =
+      "Run this command as root, with the option --consul-config for each -config-dir and -config-file of Consul.";
 
   /** The contents of definition files, by service ID. The empty ID has the node checks. */
   final Map<String, JsonObject> definitions = new TreeMap<>();
@@ -86,7 +77,7 @@ final class CopyPlan {
           "services",
           "Consul has not loaded these definitions, so they are not copied: "
               + Findings.names(unloaded),
-          "If you need them, run: consul reload");
+          "If you need them, run:\n$ consul reload");
     }
   }
 
@@ -162,13 +153,12 @@ final class CopyPlan {
   private void register(String id, JsonObject body) {
     LocalService unused = new RegistrationBody(body).service("", null);
     registrations.put(id, body);
-    InetAddress address = Addresses.parse(text(body, "Address"));
-    if (address != null && !SettingsEditor.canBind(address, 0)) {
+    if (ConsulAgent.hasForeignAddress(body)) {
       conditional.add(id);
       findings.step(
           "services",
           "%s has the address %s, which is not this machine's"
-              .formatted(label(id), Addresses.text(address)),
+              .formatted(label(id), text(body, "Address")),
           "Unless it is a local container's, define the service in a file, or set api.token_file.");
     }
   }
@@ -179,14 +169,18 @@ final class CopyPlan {
     JsonObject check =
         ConsulJson.select(
             source.json(), name -> !OMITTED_CHECK_FIELDS.contains(ConsulJson.normalized(name)));
-    List<String> program = texts(check, "args", "script_args", "script");
+    List<String> program = CheckSettings.program(check);
     if (!program.isEmpty() && !isSet(check, "docker_container_id")) {
-      requireTrusted(id, isDefinition ? source.file() : null, program);
+      new ScriptPermissions(consul, findings)
+          .requireTrusted(id, isDefinition ? source.file() : null, program);
+      check =
+          ConsulJson.select(check, name -> !name.equalsIgnoreCase("timeout"))
+              .with("Timeout", JsonValue.of(CheckSettings.timeout(check)));
       findings.step(
           "script-checks",
           "the check %s will run as the daemon's user, which can read the cluster's keys"
               .formatted(id),
-          "Review its program. It cannot read /home or the files of Consul's group, or use sudo; verify it with: serf-handler checks");
+          "Review its program. It cannot read /home or the files of Consul's group, or use sudo; --compare shows whether it passes.");
     }
     if (isDefinition && source.file() == null) {
       findings.step(
@@ -195,37 +189,7 @@ final class CopyPlan {
               .formatted(id),
           "Applications can report its status, but must stop registering it.");
     }
-    if ((text(check, "http").startsWith("https:") || isSet(check, "grpc_use_tls"))
-        && field(check, "tls_skip_verify").equals(JsonArray.EMPTY)) {
-      findings.step(
-          "services",
-          "the check %s will accept any certificate".formatted(id),
-          "To verify certificates, set tls_skip_verify to false explicitly.");
-    }
+    CheckSettings.reportVerification(id, check, findings);
     return check.with("CheckID", JsonValue.of(id)).with("Name", JsonValue.of(text(live, "Name")));
-  }
-
-  /** Keeps other users, such as consul, from running their programs as the daemon's user. */
-  private static void requireTrusted(String id, @Nullable Path file, List<String> program) {
-    if (file == null) {
-      throw new IllegalArgumentException(
-          "the API accepts no script checks such as %s; define the service and the check in a file"
-              .formatted(id));
-    }
-    // The second argument is the script if the first is an interpreter.
-    Stream<Path> code =
-        program.stream()
-            .limit(2)
-            .map(Path::of)
-            .filter(path -> path.isAbsolute() && Files.isRegularFile(path));
-    Optional<String> writer =
-        Stream.concat(Stream.of(file), code)
-            .flatMap(path -> FilePermissions.otherWriter(path).stream())
-            .findFirst();
-    if (writer.isPresent()) {
-      throw new IllegalArgumentException(
-          "the script check %s would run as the daemon's user, but %s; review the check, and let only root write to that path (chown -R root PATH)"
-              .formatted(id, writer.get()));
-    }
   }
 }

@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +39,6 @@ import java.util.TreeMap;
 record DefinitionWriter(
     Machine machine, ConsulAgent consul, List<Path> consulConfig, Findings findings) {
   private static final String CHECKSUM = "copied_from_consul";
-  private static final Duration RELOAD_TIMEOUT = Duration.ofMinutes(1);
-  private static final long POLL_MILLIS = 100;
 
   /** Returns the settings with which the daemon now runs. */
   Settings write(CopyPlan plan) throws IOException, InterruptedException {
@@ -67,12 +64,11 @@ record DefinitionWriter(
               .formatted(file));
     }
     SystemFile settings =
-        new SystemFile(
-            onMachine(file.toRealPath()),
-            new SettingsEditor(file, findings).edit(consul, directory),
-            FilePermissions.isReadableByOthers(file) ? Access.PUBLIC : Access.SERVICE);
+        SettingsEditor.withContent(
+            machine, new SettingsEditor(file, findings).edit(consul, directory));
     Map<Path, String> contents = contents(plan, directory, before.value(SettingsTable.SERVICES));
 
+    DaemonReadiness readiness = new DaemonReadiness(file);
     List<String> done = new ArrayList<>();
     boolean unused =
         Transaction.run(
@@ -96,7 +92,8 @@ record DefinitionWriter(
                 // changed.
                 Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
                 changes.reload(NodeFiles.DAEMON_UNIT);
-                awaitReload(daemon, file);
+                readiness.awaitSettings();
+                readiness.awaitPorts(List.of());
               }
             });
     done.forEach(line -> findings.changed("files", line));
@@ -175,26 +172,6 @@ record DefinitionWriter(
     } catch (JsonException e) {
       return Optional.empty();
     }
-  }
-
-  private static void awaitReload(AgentClient daemon, Path file) throws InterruptedException {
-    Settings settings = SettingsEditor.load(file);
-    String reason = "it has not applied the new settings";
-    for (long start = System.nanoTime();
-        System.nanoTime() - start < RELOAD_TIMEOUT.toNanos();
-        Thread.sleep(POLL_MILLIS)) {
-      try {
-        if (daemon.hasLoaded(file)) {
-          ApiClient unusedPort = RegistrationCopier.connect(settings);
-          JsonObject unused = ApiClient.ofDaemon(settings).object("/v1/agent/self");
-          return;
-        }
-      } catch (IOException e) {
-        reason = FailedException.describe(e);
-      }
-    }
-    throw new FailedException(
-        "serf-handler is not ready: " + reason + "; see: journalctl -u serf-handler");
   }
 
   private boolean isConsuls(Path directory) throws IOException {

@@ -11,7 +11,11 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The results of one run, which determine its output and exit status. Confined to one thread. */
+/**
+ * The results of one run, which determine its output and exit status. Confined to one thread.
+ *
+ * <p>In a step, a line that begins with {@code $} is a command that root can run as it is printed.
+ */
 final class Findings {
   private static final int MAX_NAMES = 10;
 
@@ -19,7 +23,8 @@ final class Findings {
   enum Kind {
     OK("Needs no step"),
     CHANGED("Changes"),
-    STEP("Needs a step"),
+    STEP("Advice"),
+    REQUIRED("Needs a step, or clients will fail"),
     UNKNOWN("Unknown"),
     DIFFERS("Differs"),
     BLOCKS("Cannot move");
@@ -39,7 +44,8 @@ final class Findings {
   private record Finding(Kind kind, String topic, String message, String step) {
     JsonObject json() {
       return JsonObject.builder()
-          .put("kind", kind.name().toLowerCase(Locale.ROOT))
+          .put("kind", (kind == Kind.REQUIRED ? Kind.STEP : kind).name().toLowerCase(Locale.ROOT))
+          .put("required", kind.compareTo(Kind.REQUIRED) >= 0)
           .put("topic", topic)
           .put("message", message)
           .put("step", step)
@@ -48,6 +54,19 @@ final class Findings {
   }
 
   private final List<Finding> all = new ArrayList<>();
+  private final Kind firstFailure;
+  private final List<String> accepted;
+
+  /**
+   * Creates an empty result.
+   *
+   * @param firstFailure the mildest kind of finding that fails the command
+   * @param accepted the topics whose required steps and differences count only as advice
+   */
+  Findings(Kind firstFailure, List<String> accepted) {
+    this.firstFailure = firstFailure;
+    this.accepted = accepted;
+  }
 
   void ok(String topic, String message) {
     all.add(new Finding(Kind.OK, topic, message, ""));
@@ -61,12 +80,17 @@ final class Findings {
     all.add(new Finding(Kind.STEP, topic, message, step));
   }
 
+  void required(String topic, String message, String step) {
+    all.add(
+        new Finding(accepted.contains(topic) ? Kind.STEP : Kind.REQUIRED, topic, message, step));
+  }
+
   void unknown(String topic, String message, String step) {
     all.add(new Finding(Kind.UNKNOWN, topic, message, step));
   }
 
   void differs(String topic, String message) {
-    all.add(new Finding(Kind.DIFFERS, topic, message, ""));
+    all.add(new Finding(accepted.contains(topic) ? Kind.STEP : Kind.DIFFERS, topic, message, ""));
   }
 
   void blocks(String topic, String message, String step) {
@@ -88,8 +112,13 @@ final class Findings {
         + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
   }
 
+  /** Quotes a text as one word of a shell command, if that is necessary. */
+  static String word(String text) {
+    return text.matches("[\\w./:=,@+-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+
   boolean isOk() {
-    return all.stream().allMatch(one -> one.kind.compareTo(Kind.UNKNOWN) < 0);
+    return all.stream().allMatch(one -> one.kind.compareTo(firstFailure) < 0);
   }
 
   JsonObject json() {

@@ -20,9 +20,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * {@code from-consul}: assesses a move from Consul, copies this node, or compares both. Immutable.
+ * {@code from-consul}: assesses a move from Consul, copies this node, compares both, or switches.
+ * Immutable.
  */
 public final class FromConsulCommand {
   private static final Setting<List<String>> CONSUL_CONFIG =
@@ -34,7 +36,15 @@ public final class FromConsulCommand {
   private static final Setting<Boolean> WRITE =
       Setting.ofSwitch("--write", "write definitions and settings, and copy the registrations");
   private static final Setting<Boolean> COMPARE =
-      Setting.ofSwitch("--compare", "compare services, checks, health and keys");
+      Setting.ofSwitch("--compare", "compare services, checks, health, DNS and keys");
+  private static final Setting<Boolean> SWITCH =
+      Setting.ofSwitch("--switch", "stop Consul for good, and take over its ports");
+  private static final Setting<List<String>> ACCEPT =
+      Setting.option(
+          "--accept",
+          ValueTypes.texts("TOPIC", ","),
+          "",
+          "treat a topic's steps and differences as advice; may be repeated");
 
   private final Map<String, String> variables;
   private final Machine machine;
@@ -53,15 +63,23 @@ public final class FromConsulCommand {
             "from-consul",
             "assesses a move from Consul, copies its services, and compares both",
             new FromConsulCommand(variables, machine)::run)
-        .options(CONSUL_CONFIG, WRITE, COMPARE, Rows.FORMAT)
+        .options(CONSUL_CONFIG, WRITE, COMPARE, SWITCH, ACCEPT, Rows.FORMAT)
         .settings("api.socket");
   }
 
   private int run(Invocation invocation) throws IOException, InterruptedException {
-    if (invocation.value(WRITE)) {
-      requireService(invocation);
+    List<Setting<Boolean>> modes =
+        Stream.of(WRITE, COMPARE, SWITCH).filter(invocation::value).toList();
+    if (modes.size() > 1) {
+      throw new UsageException(
+          "--write, --compare and --switch cannot be combined; run one after the other");
+    } else if (modes.contains(WRITE) || modes.contains(SWITCH)) {
+      requireService(invocation, modes.get(0).flag());
     }
-    Findings findings = new Findings();
+    boolean areStepsDue = modes.contains(COMPARE) || modes.contains(SWITCH);
+    Findings findings =
+        new Findings(
+            areStepsDue ? Findings.Kind.REQUIRED : Findings.Kind.UNKNOWN, invocation.value(ACCEPT));
     ConsulEnvironment environment = new ConsulEnvironment(variables);
     ConsulAgent consul;
     try {
@@ -70,27 +88,67 @@ public final class FromConsulCommand {
       findings.unknown("consul", FailedException.describe(e), remedy(e));
       return print(invocation, findings, "");
     }
-    List<Path> paths = invocation.value(CONSUL_CONFIG).stream().map(Path::of).toList();
+
     ConsulDirectories files =
-        new ConsulDirectories(paths, text(consul.config(), "DataDir"), environment.token);
-    Assessment assessment = new Assessment(consul, files, invocation.settings(), findings);
-    if (invocation.value(COMPARE)) {
+        new ConsulDirectories(
+            paths(invocation), text(consul.config(), "DataDir"), environment.token);
+    String success =
+        modes.contains(WRITE)
+            ? write(invocation, consul, files, findings)
+            : inspect(invocation, consul, files, findings);
+    return print(invocation, findings, success);
+  }
+
+  /**
+   * Reports the steps for clients, and then assesses, compares or switches. Returns the text for a
+   * success.
+   */
+  private String inspect(
+      Invocation invocation, ConsulAgent consul, ConsulDirectories files, Findings findings)
+      throws IOException, InterruptedException {
+    Settings settings = invocation.settings();
+    PortSwitch portSwitch = new PortSwitch(machine, findings);
+    new ClientSteps(consul, files, settings, findings).run();
+    portSwitch.assess();
+    if (invocation.value(SWITCH)) {
+      if (findings.isOk()) {
+        portSwitch.run(new Listeners(consul, settings));
+      }
+      return "serf-handler now responds at Consul's ports. Consul stays off, also after a reboot.";
+    } else if (invocation.value(COMPARE)) {
       findings.inspect(
-          () -> new Comparison(consul, ApiClient.ofDaemon(invocation.settings()), findings).run(),
+          () -> new Comparison(consul, files, ApiClient.ofDaemon(settings), findings).run(settings),
           "serf-handler");
-      assessment.clientSettings();
-      return print(invocation, findings, "Consul and serf-handler agree.");
+      return "Consul and serf-handler agree. When they do on all machines, "
+          + next(invocation, SWITCH);
     }
+    new Assessment(consul, settings, findings).run(new CopyPlan(consul, files, findings));
+    return "Nothing blocks the move. After init or join, " + next(invocation, WRITE);
+  }
+
+  private static List<Path> paths(Invocation invocation) {
+    return invocation.value(CONSUL_CONFIG).stream().map(Path::of).toList();
+  }
+
+  /** Names the next command, with the options that it needs too. */
+  private static String next(Invocation invocation, Setting<Boolean> mode) {
+    StringBuilder text = new StringBuilder("run: serf-handler from-consul " + mode.flag());
+    for (Setting<List<String>> option : List.of(CONSUL_CONFIG, ACCEPT)) {
+      if (invocation.given(option).isPresent()) {
+        text.append(
+            " " + Findings.word(option.flag() + "=" + String.join(",", invocation.value(option))));
+      }
+    }
+    return text.toString();
+  }
+
+  private String write(
+      Invocation invocation, ConsulAgent consul, ConsulDirectories files, Findings findings)
+      throws IOException, InterruptedException {
     CopyPlan plan = new CopyPlan(consul, files, findings);
-    if (!invocation.value(WRITE)) {
-      assessment.run(plan);
-      return print(
-          invocation,
-          findings,
-          "Nothing blocks the move. After init or join, run: serf-handler from-consul --write");
-    }
     if (files.errors.isEmpty()) {
-      Settings settings = new DefinitionWriter(machine, consul, paths, findings).write(plan);
+      Settings settings =
+          new DefinitionWriter(machine, consul, paths(invocation), findings).write(plan);
       findings.ok(
           "settings",
           "the API listens at %s, and DNS at %s"
@@ -103,23 +161,18 @@ public final class FromConsulCommand {
       findings.blocks(
           "files", "nothing was changed, because not all files of Consul could be read", "");
     }
-    return print(
-        invocation,
-        findings,
-        "This machine is copied. After all machines and the keys, run: serf-handler from-consul --compare");
+    return "This machine is copied. After all machines and the keys, " + next(invocation, COMPARE);
   }
 
-  private void requireService(Invocation invocation) throws IOException, InterruptedException {
-    if (invocation.value(COMPARE)) {
-      throw new UsageException("--write and --compare cannot be combined; run one after the other");
-    }
-    machine.requireRoot("from-consul --write");
-    machine.requireSystemd("from-consul --write");
+  private void requireService(Invocation invocation, String flag)
+      throws IOException, InterruptedException {
+    machine.requireRoot("from-consul " + flag);
+    machine.requireSystemd("from-consul " + flag);
     Path used = invocation.settings().get(SettingsTable.CONFIG).orElse(Path.of("/dev/null"));
     if (!Files.isSameFile(used, machine.path(NodeFiles.SETTINGS))) {
       throw new FailedException(
-          "--write configures the service, which reads %s and not %s; run it without --config and SERF_HANDLER_CONFIG"
-              .formatted(NodeFiles.SETTINGS, used));
+          "%s configures the service, which reads %s and not %s; run it without --config and SERF_HANDLER_CONFIG"
+              .formatted(flag, NodeFiles.SETTINGS, used));
     }
     try {
       JsonObject unused = ApiClient.ofDaemon(invocation.settings()).object("/v1/agent/self");
@@ -140,7 +193,10 @@ public final class FromConsulCommand {
       invocation.printData(findings.json().indented());
     } else {
       findings.print(invocation::print);
-      invocation.print(findings.isOk() ? success : "Resolve these findings before you switch.");
+      invocation.print(
+          findings.isOk()
+              ? success
+              : "Resolve these findings before you switch. If a step or a difference does not affect your clients, name its topic in the option --accept.");
     }
     return findings.isOk() ? ExitStatus.DONE : ExitStatus.FAILED;
   }

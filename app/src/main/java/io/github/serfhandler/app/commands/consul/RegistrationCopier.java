@@ -1,10 +1,10 @@
 package io.github.serfhandler.app.commands.consul;
 
+import static io.github.serfhandler.app.commands.consul.ApiClient.encode;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.field;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.fields;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Settings;
@@ -15,9 +15,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +33,7 @@ import java.util.stream.Stream;
  * itself, the entry disappears, and later runs leave that registration alone.
  */
 final class RegistrationCopier {
-  static final String MARK = "copied-from";
+  private static final String MARK = "copied-from";
   private static final String MAINTENANCE_MARK = "[from-consul]";
 
   private final ConsulAgent consul;
@@ -56,13 +54,11 @@ final class RegistrationCopier {
   /** Returns a client of the daemon's TCP port, after verifying that Consul does not have it. */
   static ApiClient connect(Settings settings) throws IOException, InterruptedException {
     InetSocketAddress listen = settings.get(SettingsTable.API_LISTEN).orElseThrow();
-    InetAddress host = InetAddress.getByName(listen.getHostString());
+
     ApiClient client =
         new ApiClient(
             settings.text(SettingsTable.API_LISTEN),
-            new InetSocketAddress(
-                host.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : host,
-                listen.getPort()),
+            Listeners.reachable(listen),
             settings.get(SettingsTable.API_CERT_FILE).isEmpty()
                 ? null
                 : ApiClient.tls(
@@ -81,6 +77,13 @@ final class RegistrationCopier {
   static JsonObject marked(JsonObject service) {
     return service.with(
         "Meta", JsonObject.of(fields(field(service, "Meta"))).with(MARK, JsonValue.of("consul")));
+  }
+
+  /** Returns a service without the metadata entry that marks a copy. */
+  static JsonObject unmarked(JsonValue service) {
+    return service
+        .asObject()
+        .with("Meta", ConsulJson.select(field(service, "Meta"), name -> !name.equals(MARK)));
   }
 
   private static boolean isCopy(JsonValue service) {
@@ -205,7 +208,7 @@ final class RegistrationCopier {
           "ttl-checks",
           "until the switch, the heartbeats of %s go to Consul, where it is %s"
               .formatted(id, text(theirs, "Status")),
-          "Repeat --write just before you change the ports. The copied status lasts a day, or until the daemon restarts or its API settings change.");
+          "Repeat --write just before the switch. The copied status lasts a day, or until the daemon restarts or its API settings change.");
     } else {
       findings.blocks(
           "ttl-checks",
@@ -235,9 +238,5 @@ final class RegistrationCopier {
       socket.put(path + "?enable=false", JsonObject.EMPTY);
       findings.changed("maintenance", "disable maintenance mode for " + subject);
     }
-  }
-
-  private static String encode(String value) {
-    return URLEncoder.encode(value, UTF_8).replace("+", "%20").replace("%2F", "/");
   }
 }

@@ -4,13 +4,18 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.DropIns;
+import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.app.setup.SystemFile;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -21,12 +26,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Edits the text of the settings file so that serf-handler runs beside Consul. Used once, by one
- * thread. A drop-in would not do, because the packaged file has Consul's ports and takes
- * precedence. A value that the operator has chosen stays, unless it is a port of Consul.
+ * Edits the text of the settings file so that serf-handler runs beside Consul, or in its place.
+ * Used once, by one thread. A drop-in would not do, because the packaged file has Consul's ports
+ * and takes precedence. A value that the operator has chosen stays, unless it is a port of Consul.
  */
 final class SettingsEditor {
   private static final int PORTS_TO_TRY = 50;
@@ -64,6 +70,16 @@ final class SettingsEditor {
     if (consul.addressLimit() > 0) {
       add(SettingsTable.DNS_A_RECORD_LIMIT, Integer.toString(consul.addressLimit()));
     }
+    return validated();
+  }
+
+  /** Returns the text with these listen addresses, after validating it. */
+  String edit(Map<Setting<InetSocketAddress>, InetSocketAddress> addresses) throws IOException {
+    addresses.forEach((setting, address) -> set(setting, Addresses.text(address)));
+    return validated();
+  }
+
+  private String validated() throws IOException {
     String content = String.join("\n", lines) + "\n";
     Path directory = Files.createTempDirectory("serf-handler-");
     Path candidate = directory.resolve("settings.yml");
@@ -82,6 +98,17 @@ final class SettingsEditor {
       Files.deleteIfExists(candidate);
       Files.delete(directory);
     }
+  }
+
+  /** Returns the service's settings file with another content, and the same readers. */
+  static SystemFile withContent(Machine machine, String content) throws IOException {
+    Path file = machine.path(NodeFiles.SETTINGS).toRealPath();
+    return new SystemFile(
+        "/" + machine.root().relativize(file),
+        content,
+        FilePermissions.isReadableByOthers(file)
+            ? SystemFile.Access.PUBLIC
+            : SystemFile.Access.SERVICE);
   }
 
   private void add(Setting<?> setting, String value) {
@@ -115,18 +142,23 @@ final class SettingsEditor {
                     new FailedException(
                         "port %d and those after it are in use; set %s to a free port"
                             .formatted(first, setting.key())));
+    set(setting, "127.0.0.1:" + port);
+  }
+
+  private void set(Setting<InetSocketAddress> setting, String address) {
+    String value = address.startsWith("[") ? "'" + address + "'" : address;
     String origin = current.origin(setting).location();
     if (!origin.startsWith(file + ":")) {
-      lines.add(setting.key() + ": 127.0.0.1:" + port);
+      lines.add(setting.key() + ": " + value);
       return;
     }
     int index = Integer.parseInt(origin.substring(origin.lastIndexOf(':') + 1)) - 1;
     if (!lines.get(index).contains(current.text(setting))) {
       throw new FailedException(
-          "%s: %s has Consul's port; change it to 127.0.0.1:%d"
-              .formatted(origin, setting.key(), port));
+          "%s: cannot edit %s; change it to %s".formatted(origin, setting.key(), value));
     }
-    lines.set(index, lines.get(index).replace(current.text(setting), "127.0.0.1:" + port));
+    String old = "['\"]?" + Pattern.quote(current.text(setting)) + "['\"]?";
+    lines.set(index, lines.get(index).replaceFirst(old, value));
   }
 
   static boolean canBind(InetAddress address, int port) {

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.consul;
 
 import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,13 +15,16 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.util.http.TlsFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
 import javax.net.ssl.SSLParameters;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,8 +119,9 @@ class FromConsulCommandTest {
             "--product=dc1",
             "--name=node1")
         .doesNotContain("step addresses", "step dns");
-    assertThat(consul.requests).hasSize(10);
-    assertThat(run().assertDone().out()).contains("Needs a step:", "Nothing blocks the move");
+    assertThat(consul.requests).hasSize(11);
+    assertThat(run().assertDone().out())
+        .contains("Advice:", "--advertise=127.0.0.1", "Nothing blocks the move");
   }
 
   @Test
@@ -139,7 +144,8 @@ class FromConsulCommandTest {
             "dns setup",
             "only_passing",
             "service_ttl",
-            "0.0.0.0:8500");
+            "HTTP at 0.0.0.0:",
+            "api.client_networks: [");
   }
 
   @Test
@@ -195,6 +201,108 @@ class FromConsulCommandTest {
       assertThat(report(1))
           .contains("cannot copy the node checks", file + " is writable", "web, worker;");
     }
+  }
+
+  @Test
+  void theCommandThatProtectsAScriptCheckChangesOnlyItsFiles() throws Exception {
+    Files.createFile(root.resolve("data/node-id"));
+    Path directory = root.resolve("consul.d");
+    Path key = Files.createFile(directory.resolve("key.pem"));
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
+    assertThat(report(1))
+        .contains("chmod g+rX,go-w " + consul.definition + " " + directory + "\n")
+        .doesNotContain(key.toString(), "-R");
+
+    consul.configure("{'PidFile': '%s/consul.pid'}".formatted(directory));
+    assertThat(report(1)).contains("move its definition").doesNotContain("chown");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      secrets/core/keyring  | x                                            | vault     | Raft
+      state/lab             | {"version": 4, "serial": 1, "lineage": "a"}  | terraform | pg
+      state/large           | {"chunks":["state/large/tfstate.1f/0"]}      | terraform | s3
+      service/db/initialize | 7315231892364120077                          | patroni   | etcd3
+      service/db/config     | {"ttl": 30, "loop_wait": 10}                 | patroni   | etcd3
+      service/db/members/a  | {"conn_url": "postgres://example-a"}         | patroni   | etcd3
+      """)
+  void recognisesAProgramThatHoldsNoLockByItsKeys(
+      String key, String value, String topic, String backend) throws IOException {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+    try (GZIPOutputStream out = new GZIPOutputStream(compressed)) {
+      out.write(value.getBytes(UTF_8));
+    }
+    for (byte[] stored : List.of(value.getBytes(UTF_8), compressed.toByteArray())) {
+      String unused = consul.store(Map.of(key, stored));
+      assertThat(report(1)).contains("ok sessions", "blocks " + topic, key, backend);
+    }
+    assertThat(run("--accept=" + topic).status()).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "vault/address",
+        "hardcore/keyring",
+        "terraform/region",
+        "service/web/config",
+        "db/initialize"
+      })
+  void aKeyWithASimilarNameBlocksNothing(String key) {
+    String unused = consul.store(Map.of(key, "{\"serial\": 1, \"ttl\": 30}".getBytes(UTF_8)));
+    assertThat(report(0)).contains("step keys");
+  }
+
+  @Test
+  void listsOnlySettingsThatDifferFromTheirDefaults() {
+    consul.configure(
+        "{'DNSAllowStale': true, 'GRPCPort': -1, 'TLS': {'HTTPS': {'VerifyIncoming': false}}, 'HTTPResponseHeaders': {}}");
+    assertThat(report(0)).doesNotContain("step settings", "step dns", "response_headers");
+    consul.configure(
+        "{'DNSAllowStale': false, 'GRPCPort': 8502, 'TLS': {'HTTPS': {'VerifyIncoming': true}}, 'HTTPResponseHeaders': {'A': 'example-secret'}}");
+    assertThat(report(0))
+        .contains(
+            "allow_stale is false",
+            "grpc is 8502",
+            "verify_incoming is true",
+            "response_headers is set");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      127.0.0.1            | api.kv: on                    | 127.0.0.1:80 127.0.0.1:53               | true
+      0.0.0.0              | api.kv: on                    | 127.0.0.1:80 0.0.0.0:53                 | false
+      0.0.0.0              | api.client_networks: 10.0.0.2 | 0.0.0.0:80 0.0.0.0:53                 | true
+      [fd00::1]            | api.client_networks: 10.0.0.2 | [fd00::1]:80 [fd00::1]:53             | true
+      172.17.0.1 127.0.0.1 | api.client_networks: 10.0.0.2 | 0.0.0.0:80 127.0.0.1:53 172.17.0.1:53 | true
+      10.0.0.1 10.0.1.1 10.0.2.1 | api.client_networks: 10.0.0.2 | 0.0.0.0:80 10.0.0.1:53 10.0.1.1:53 | false
+      """)
+  void takesConsulsAddressesAsFarAsTheOperatorPermits(
+      String hosts, String own, String expected, boolean isComplete) throws Exception {
+    String list = "['tcp://" + hosts.replace(" ", ":PORT', 'tcp://") + ":PORT']";
+    consul.configure(
+        "{'HTTPAddrs': %s, 'DNSAddrs': %s}"
+            .formatted(list.replace("PORT", "80"), list.replace("PORT", "53")));
+    Path file =
+        Files.writeString(root.resolve("settings.yml"), "api.listen: \"127.0.0.1:8501\"\n" + own);
+    Listeners listeners =
+        new Listeners(
+            ConsulAgent.read(new ConsulEnvironment(consul.variables).client()),
+            SettingsEditor.load(file));
+    Findings findings = new Findings(Findings.Kind.REQUIRED, List.of());
+
+    listeners.report(findings);
+    Files.writeString(file, new SettingsEditor(file, findings).edit(listeners.chosen()));
+
+    assertThat(findings.isOk()).isEqualTo(isComplete);
+    assertThat(listeners.chosen().keySet().stream().map(SettingsEditor.load(file)::text))
+        .containsExactly(expected.split(" ", -1));
   }
 
   @Test
@@ -267,9 +375,9 @@ class FromConsulCommandTest {
         Files.writeString(
             root.resolve("settings.yml"),
             "api:\n  listen: 127.0.0.1:8500 # mine\ndns.listen: 127.0.0.1:8600\ndns.domain: mine");
-    consul.replace("/v1/agent/self", "\"HTTPSPort\":-1", "\"HTTPSPort\":8501");
+    consul.configure("{'HTTPPort': 8500, 'HTTPSPort': 8501, 'DNSPort': 8600}");
     ConsulAgent agent = ConsulAgent.read(new ConsulEnvironment(consul.variables).client());
-    Findings findings = new Findings();
+    Findings findings = new Findings(Findings.Kind.UNKNOWN, List.of());
     assertThat(new SettingsEditor(file, findings).edit(agent, Path.of("/services")))
         .matches(
             "api:\n  listen: 127.0.0.1:85.. # mine\ndns.listen: 127.0.0.1:86..\ndns.domain: mine\nservices_dir: /services\napi.kv: on\n")
@@ -287,7 +395,9 @@ class FromConsulCommandTest {
     consul.replace("/v1/agent/self", "\"DNSARecordLimit\":0", "\"DNSARecordLimit\":" + limit);
     ConsulAgent agent = ConsulAgent.read(new ConsulEnvironment(consul.variables).client());
 
-    Files.writeString(file, new SettingsEditor(file, new Findings()).edit(agent, root));
+    Files.writeString(
+        file,
+        new SettingsEditor(file, new Findings(Findings.Kind.UNKNOWN, List.of())).edit(agent, root));
 
     assertThat(SettingsEditor.load(file).value(SettingsTable.DNS_A_RECORD_LIMIT))
         .isEqualTo(expected);

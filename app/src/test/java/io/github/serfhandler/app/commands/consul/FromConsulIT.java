@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.consul;
 
 import static io.github.serfhandler.app.commands.consul.ConsulJson.field;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -21,8 +22,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,11 +47,19 @@ class FromConsulIT {
   private PackagedProgram daemon;
   private Path settings;
   private Path copy;
+  private String address;
+  private final List<String> calls = new ArrayList<>();
+  private boolean rejectsReload;
+  private boolean isConsulActive = true;
+  private Runnable killConsul = () -> consul.close();
 
   @BeforeEach
   void start() throws IOException {
     consul = new RecordedConsul(root, HttpServer.create());
     SerfNode node = serf.start(SerfOptions.named("node1").withTag("products", "dc1"));
+    address = node.rpcAddr().split(":", 2)[0];
+    consul.dns.address = address;
+    consul.load("plain");
     Files.createDirectories(root.resolve("run/systemd/system"));
     settings =
         Files.createDirectories(root.resolve("etc/serf-handler")).resolve("serf-handler.yml");
@@ -73,11 +84,23 @@ class FromConsulIT {
   }
 
   private ProgramResult systemctl(List<String> argv) {
-    if (argv.get(1).startsWith("reload")) {
+    String call = String.join(" ", argv.subList(1, argv.size()));
+    calls.add(call);
+    boolean fails = rejectsReload && call.equals("reload serf-handler");
+    if (call.equals("kill -s KILL consul")) {
+      isConsulActive = false;
+      killConsul.run();
+    } else if (!fails && call.matches("(reload|kill -s HUP).*")) {
       daemon.signal("HUP");
     }
+    boolean isSilent =
+        call.startsWith("show") || (call.equals("is-active consul") && !isConsulActive);
     return new ProgramResult(
-        ProgramResult.End.EXITED, 0, Duration.ZERO, List.of("active", "enabled"), "");
+        ProgramResult.End.EXITED,
+        fails ? 1 : 0,
+        Duration.ZERO,
+        isSilent ? List.of() : List.of("active", "enabled"),
+        "");
   }
 
   private Run run(String... options) {
@@ -138,7 +161,7 @@ class FromConsulIT {
     consul.replace(SERVICES, "shop", "blog");
     consul.replace(SERVICES, "18083", "83");
     consul.replace("/v1/internal/ui/nodes", "node1", "node2");
-    consul.replace("/v1/internal/ui/nodes", "127.0.0.1", "192.0.2.2");
+    consul.replace("/v1/internal/ui/nodes", address, "192.0.2.2");
     Run different = run("--compare");
     assertThat(different.status()).isOne();
     assertThat(different.out())
@@ -148,8 +171,8 @@ class FromConsulIT {
             "api-1: Tags",
             "web: Meta",
             "old: Port",
-            "old on node2 is only in Consul",
-            "web on node1 is only in serf-handler")
+            "old at 192.0.2.2:18083 is only in Consul",
+            "old at " + address + ":18083 is only in serf-handler")
         .doesNotContain("hunter2", "Imh1", "b3Ro");
     consul.load("plain");
 
@@ -163,8 +186,10 @@ class FromConsulIT {
             assertThat(run("--compare").out())
                 .contains(
                     "service:web:2: Status is passing in Consul, but critical",
-                    "web on node1: Health",
-                    "but 1 of 2 instances"));
+                    "api at " + address + ":18081: Health is passing in Consul, but critical",
+                    "the SRV record "
+                        + address
+                        + ":18081 of api.service.consul is only in Consul"));
 
     // The TTL of 1 s starts only when the API moves to another port.
     assertThat(status("service:worker")).isEqualTo("passing");
@@ -172,6 +197,83 @@ class FromConsulIT {
     daemon.signal("HUP");
     Waiting.until(
         "the expiry", () -> assertThat(run("--compare").out()).contains("service:worker: Status"));
+  }
+
+  @Test
+  void comparesDnsTheSettingsOfChecksAndMoreKeysThanFitOneResponse() throws Exception {
+    Path secret = Files.createTempFile(root, "peer", "");
+    Files.writeString(secret, "0123456789abcdef".repeat(4));
+    Files.writeString(
+        settings,
+        Files.readString(settings)
+            + "peer.listen: %s:%d\npeer.secret_file: %s\n"
+                .formatted(address, FreePort.find(), secret));
+    assertThat(write()).contains("consul.node-checks.json");
+    assertThat(text(field(application().object(CHECKS), "disk"), "Timeout")).isEqualTo("30s");
+    Map<String, byte[]> keys = new TreeMap<>();
+    for (int i = 0; i < 16; i++) {
+      keys.put("large/a b?%;é/" + i, "x".repeat(450_000).getBytes(UTF_8));
+    }
+    Path export = Files.writeString(root.resolve("kv.json"), consul.store(keys));
+    Run.of("config", "import", export.toString(), "--config=" + settings).assertDone();
+    Waiting.until(
+        "agreement",
+        () ->
+            assertThat(run("--compare").assertDone().out())
+                .contains(
+                    "keys: no difference (16 compared)",
+                    "dns: no difference",
+                    "FailuresBeforeCritical is 1 in Consul"));
+
+    consul.configure("{'DNSOnlyPassing': true}");
+    assertThat(run().status()).isZero();
+    assertThat(run("--compare").status()).isOne();
+    assertThat(run("--compare", "--accept=only-passing").assertDone().out())
+        .containsPattern("--switch .*--accept=only-passing");
+
+    consul.dns.address = "192.0.2.9";
+    RecordedConsul.edit(
+        consul.definition, "tcp =", "timeout = \"90s\"\nfailures_before_critical = 5\ntcp =");
+    RecordedConsul.edit(consul.definition, "of-the-application", "another-secret");
+    assertThat(run("--compare").out())
+        .contains(
+            "192.0.2.9:0 of worker.service.consul is only in Consul",
+            "the address 192.0.2.9 of web.service.consul is only in Consul",
+            "Timeout is 1m30s in Consul",
+            "FailuresBeforeCritical is 5",
+            "Header differs")
+        .doesNotContain("another-secret", "of-the-application");
+  }
+
+  @Test
+  void switchesOnlyIfTheDaemonAcceptsTheSettingsAndGetsThePorts() throws Exception {
+    Path dropIn = root.resolve("etc/systemd/system/consul.service.d/zz-serf-handler.conf");
+    run("--switch").assertFailed(1, "has not been copied");
+    assertThat(write()).contains("consul-web.json");
+    String before = Files.readString(settings);
+
+    consul.configure("{'HTTPAddrs': ['tcp://0.0.0.0:8500']}");
+    assertThat(run("--switch").out()).contains("or clients will fail", "api.client_networks");
+    consul.load("plain");
+    rejectsReload = true;
+    run("--switch").assertFailed(1, "Consul keeps running", "undone");
+    assertThat(isConsulActive).isTrue();
+
+    // The port stays in use, as if the unit had only started a container.
+    rejectsReload = false;
+    killConsul = () -> {};
+    run("--switch").assertFailed(1, "another program listens", "undone");
+    assertThat(calls).endsWith("start --no-block consul");
+    assertThat(settings).hasContent(before);
+    assertThat(dropIn).doesNotExist();
+
+    isConsulActive = true;
+    killConsul = consul::close;
+    Waiting.until("the earlier port", () -> assertThat(run().out()).contains("both use dc1"));
+    run("--switch").assertDone();
+    assertThat(application()).hasToString("127.0.0.1:" + consul.port);
+    assertThat(application().object(SERVICES).members()).containsKey("web");
+    assertThat(dropIn).content().contains("ExecCondition=");
   }
 
   @Test
@@ -249,8 +351,8 @@ class FromConsulIT {
         .contains("Consul uses other", "has a backslash", "config.signing_key_file")
         .doesNotContain("but run in");
 
-    RecordedConsul.edit(settings, application().toString(), "127.0.0.1:8500");
+    RecordedConsul.edit(settings, application().toString(), "127.0.0.1:" + consul.port);
     run("--write").assertFailed(1, "already has Consul's port");
-    assertThat(settings).content().contains(":8500");
+    assertThat(settings).content().contains(":" + consul.port);
   }
 }
