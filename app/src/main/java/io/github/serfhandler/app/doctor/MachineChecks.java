@@ -124,8 +124,10 @@ final class MachineChecks {
    */
   static void network(Settings settings, Findings found) {
     List<String> open = new ArrayList<>();
+    String readers = settings.text(SettingsTable.API_CLIENT_NETWORKS);
+    String exception = readers.isEmpty() ? "" : " except to read the catalog from " + readers;
     Map.of(
-            SettingsTable.API_LISTEN, "HTTP API, requires the token",
+            SettingsTable.API_LISTEN, "HTTP API, requires the token" + exception,
             SettingsTable.PEER_LISTEN, "peer port, requires the secret",
             SettingsTable.DNS_LISTEN, "DNS, no authentication",
             SettingsTable.DNS_BRIDGE, "DNS for containers, no authentication")
@@ -145,7 +147,7 @@ final class MachineChecks {
         && settings.get(SettingsTable.API_CERT_FILE).isEmpty()) {
       found.warn(
           "network",
-          "the HTTP API at %s listens on the network without TLS, so its token and its responses cross the network unencrypted"
+          "the HTTP API at %s listens on the network without TLS, so any token and its responses cross the network unencrypted"
               .formatted(settings.text(SettingsTable.API_LISTEN)),
           "set api.cert_file and api.key_file, or set api.listen to a loopback address");
     }

@@ -132,7 +132,7 @@ public final class Namespaces implements AutoCloseable {
    * Runs a shell script inside the namespaces and asserts that it succeeds. The values become
    * {@code $1}, {@code $2} and so on.
    */
-  String run(String script, String... values) {
+  public String run(String script, String... values) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-e", "-c", script, "sh"));
     command.addAll(List.of(values));
     Ended ended = end(command);

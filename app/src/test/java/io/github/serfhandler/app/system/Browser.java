@@ -47,6 +47,8 @@ final class Browser implements AutoCloseable {
             "--disable-features=BackForwardCache,SpareRendererForSitePerProcess,"
                 + "ProactivelySwapBrowsingInstance,WebUIOmniboxPopup,WebUIOmniboxAimPopup,"
                 + "PreloadTopChromeWebUI"));
+    // These names stand for other sites, including one that points its name at this machine.
+    arguments.addAll(List.of("--host-resolver-rules=MAP *.example 127.0.0.1", "--no-proxy-server"));
     if ("root".equals(System.getProperty("user.name"))) {
       arguments.add("--no-sandbox"); // Chromium refuses to start otherwise.
     }

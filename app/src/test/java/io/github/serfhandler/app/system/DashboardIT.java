@@ -120,6 +120,40 @@ class DashboardIT {
   }
 
   @Test
+  void pagesOfOtherSitesCannotReadTheCatalogFromAClientNetwork() {
+    try (FakeAgent fake = FakeAgent.start()) {
+      startAgent(fake.rpcAddr(), "--api-token=secret", "--api-client-networks=127.0.0.1");
+      String nodes = "/v1/catalog/nodes";
+      browser.open("http://127.0.0.1:" + port + "/health/live");
+      Waiting.until(
+          "the catalog", () -> assertThat(requestFromPage(nodes, "{}")).startsWith("200"));
+
+      // After DNS rebinding, a page has the same origin as the API.
+      browser.open("http://rebound.example:" + port + "/health/live");
+      for (String headers :
+          List.of("{}", "{'User-Agent': 'curl', 'Accept-Language': '', 'X-Consul-Token': 'old'}")) {
+        assertThat(requestFromPage(nodes, headers)).startsWith("403 unknown host name");
+      }
+      assertThat(requestFromPage("http://127.0.0.1:" + port + nodes, "{}"))
+          .isEqualTo("NetworkError");
+    }
+  }
+
+  /** Returns the status and body that a script of the current page gets, or its error. */
+  private static String requestFromPage(String url, String headers) {
+    return browser.eval(
+        """
+        (() => {
+          const request = new XMLHttpRequest()
+          request.open('GET', '%s', false)
+          Object.entries(%s).forEach(header => request.setRequestHeader(...header))
+          try { request.send() } catch (error) { return error.name }
+          return request.status + ' ' + request.responseText
+        })()"""
+            .formatted(url, headers));
+  }
+
+  @Test
   void showsTheNameLogoAndVersionOfTheProduct() {
     try (FakeAgent fake = FakeAgent.start()) {
       open(fake.rpcAddr(), "--config-fleet=shop-eu");

@@ -102,10 +102,10 @@ class SurfaceTest {
     Path sources = Path.of("..", "core/src/main/java/io/github/serfhandler");
     for (String part : List.of("network/api", "network/metrics")) {
       try (Stream<Path> files = Files.walk(sources.resolve(part))) {
-        files
-            .filter(file -> file.toString().endsWith(".java"))
-            .forEach(
-                file -> addMatches(file, "[rR]oute\\(\\s*(\"[A-Z]+\",\\s*\"/[^\"]*\")", "route "));
+        for (Path file : files.filter(one -> one.toString().endsWith(".java")).toList()) {
+          addMatches(file, "[rR]oute\\(\\s*(\"[A-Z]+\",\\s*\"/[^\"]*\")", "route ");
+          addMatches(file, "catalogRoute\\(\\s*(\"/[^\"]*\")", "route GET ");
+        }
       }
     }
     SurfaceList.assertKept(Set.of("route"), today);

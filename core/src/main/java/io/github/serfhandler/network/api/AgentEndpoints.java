@@ -46,7 +46,8 @@ final class AgentEndpoints {
   }
 
   void addTo(HttpServer server) {
-    server.route("GET", "/v1/agent/self", plain(AgentEndpoints::self));
+    // Readers of the catalog, such as Prometheus, look up their datacenter here.
+    server.catalogRoute("/v1/agent/self", plain(AgentEndpoints::self));
     server.route("GET", "/v1/agent/members", this::members);
     // Consul serves these without a token, and clients use them to check that it is running.
     server.openRoute("GET", "/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));

@@ -67,31 +67,25 @@ final class CatalogEndpoints {
   }
 
   void addTo(HttpServer server) {
-    server.route(
-        "GET",
+    server.catalogRoute(
         "/v1/catalog/services",
         answer(request -> " services", ResponseFields.INSTANCE, CatalogEndpoints::services));
-    server.route(
-        "GET",
+    server.catalogRoute(
         "/v1/catalog/nodes",
         list(request -> " nodes", ResponseFields.NODE, CatalogQuery::nodes, ResponseWriter::node));
-    server.route("GET", "/v1/catalog/node/", node(ResponseWriter::nodeWithServices, "null"));
-    server.route(
-        "GET",
+    server.catalogRoute("/v1/catalog/node/", node(ResponseWriter::nodeWithServices, "null"));
+    server.catalogRoute(
         "/v1/catalog/node-services/",
         node(ResponseWriter::nodeWithServiceList, "{\"Node\":null,\"Services\":null}"));
-    server.route(
-        "GET", "/v1/catalog/service/", instances(ResponseWriter::catalogService, all -> all));
-    server.route(
-        "GET",
+    server.catalogRoute(
+        "/v1/catalog/service/", instances(ResponseWriter::catalogService, all -> all));
+    server.catalogRoute(
         "/v1/health/service/",
         withReasonLookup(instances(ResponseWriter::healthService, CatalogEndpoints::preferred)));
-    server.route(
-        "GET",
-        "/v1/health/checks/",
-        checks(CatalogEndpoints::service, CatalogQuery::serviceChecks));
-    server.route("GET", "/v1/health/node/", checks(request -> " all", CatalogQuery::nodeChecks));
-    server.route("GET", "/v1/health/state/", checks(request -> " all", CatalogQuery::stateChecks));
+    server.catalogRoute(
+        "/v1/health/checks/", checks(CatalogEndpoints::service, CatalogQuery::serviceChecks));
+    server.catalogRoute("/v1/health/node/", checks(request -> " all", CatalogQuery::nodeChecks));
+    server.catalogRoute("/v1/health/state/", checks(request -> " all", CatalogQuery::stateChecks));
   }
 
   /** Returns the name of the catalog part for the service in the request path. */

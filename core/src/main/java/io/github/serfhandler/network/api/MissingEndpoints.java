@@ -1,14 +1,20 @@
 package io.github.serfhandler.network.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The Consul API endpoints that serf-handler does not implement. They respond with 501 and name an
- * alternative, because some clients interpret 404 as a missing key, service or session. Stateless.
+ * alternative, because some clients interpret 404 as a missing key, service or session. Only reads
+ * of sessions succeed, and find none. Stateless.
  */
 final class MissingEndpoints {
   private static final List<String> METHODS = List.of("GET", "PUT", "POST", "DELETE");
@@ -61,7 +67,19 @@ final class MissingEndpoints {
     }
   }
 
+  /** Responds with an empty list. It never changes, so a blocking query waits for its timeout. */
+  private static CompletionStage<ServerResponse> noSessions(ServerRequest request) {
+    BlockingQuery query = BlockingQuery.of(request);
+    ServerResponse empty =
+        new ServerResponse(200, "application/json", ConsulApi.headers(1), "[]".getBytes(UTF_8));
+    return query.index() == 0 ? empty.now() : query.start(query.max()).thenApply(ended -> empty);
+  }
+
   static void addTo(HttpServer server) {
+    // Salt lists the sessions before every write, even if it needs no lock.
+    server.route("GET", "/v1/session/list", MissingEndpoints::noSessions);
+    server.route("GET", "/v1/session/node/", MissingEndpoints::noSessions);
+    server.route("GET", "/v1/session/info/", MissingEndpoints::noSessions);
     ANSWERS.forEach(
         (path, answer) -> {
           for (String method : METHODS) {

@@ -46,8 +46,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints of Consul's agent API through which local applications register services, report
- * their health and take themselves out of rotation. Thread-safe.
+ * The endpoints of Consul's agent API through which applications register services, report their
+ * health and take themselves out of rotation. Thread-safe.
  *
  * <p>Checks that run a program are rejected, because any local user can send requests and the
  * program would run as serf-handler's user.
@@ -85,7 +85,6 @@ public final class RegistrationApi implements AutoCloseable {
   private final LocalResponses answers;
   private final HostNames names;
   private final System.Logger log;
-  private volatile boolean isDevelopment;
   private volatile Supplier<CompletionStage<?>> served =
       () -> CompletableFuture.completedFuture(null);
 
@@ -125,15 +124,11 @@ public final class RegistrationApi implements AutoCloseable {
     served = next;
   }
 
-  /**
-   * Adds the endpoints to a server. Only local clients may make changes, except on a development
-   * node.
-   */
+  /** Adds the endpoints to a server. */
   public void addTo(HttpServer server) {
-    isDevelopment = server.isDevelopment();
     services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
     names.startRefreshing();
-    addChangesTo(server::route);
+    addChangesTo(server::registrationRoute);
     server.route(
         "GET",
         "/v1/agent/services",
@@ -152,7 +147,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   /** A target for routes, such as an {@link HttpServer}. */
   public interface Routes {
-    /** See {@link HttpServer#route}. */
+    /** See {@link HttpServer#registrationRoute}. */
     void route(String method, String path, RequestHandler handler);
   }
 
@@ -223,7 +218,6 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private CompletableFuture<String> apply(ServerRequest request, Change change, Duration timeout) {
-    requireLocal(request);
     // Hold the lock so that the access check still holds when the change is applied.
     synchronized (openAccess) {
       return services.saving(() -> change.apply(request), timeout);
@@ -240,14 +234,6 @@ public final class RegistrationApi implements AutoCloseable {
             .handle((done, error) -> true)
             .completeOnTimeout(false, SERVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .thenCompose(isShown -> saved);
-  }
-
-  private void requireLocal(ServerRequest request) {
-    if (!request.client().isLoopbackAddress() && !isDevelopment) {
-      throw new HttpException(
-          403,
-          "only programs on this machine can register; use the loopback address or api.socket");
-    }
   }
 
   private static RequestHandler checked(RequestHandler handler) {
@@ -331,7 +317,6 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private CompletionStage<ServerResponse> register(ServerRequest request) {
-    requireLocal(request);
     // The body is parsed twice, because parsed JSON could take many times its size while the
     // request waits for the lookup.
     String host = RegistrationBody.of(request.body()).text("Address");

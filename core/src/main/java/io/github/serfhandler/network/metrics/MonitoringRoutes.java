@@ -17,8 +17,7 @@ public final class MonitoringRoutes {
         "GET",
         "/metrics",
         request -> ServerResponse.of(PrometheusText.CONTENT_TYPE, metrics.text()).now());
-    server.route(
-        "GET",
+    server.catalogRoute(
         "/v1/sd/prometheus",
         request -> {
           Utf8Buffer out = new Utf8Buffer();

@@ -3,7 +3,10 @@ package io.github.serfhandler.util.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.util.IpNetwork;
 import io.github.serfhandler.util.OpenFiles;
+import io.github.serfhandler.util.http.AccessPolicy.Rejection;
+import io.github.serfhandler.util.http.AccessPolicy.Scope;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -29,6 +32,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -65,8 +69,7 @@ import org.jspecify.annotations.Nullable;
  * An HTTP/1.1 server on a TCP port, a Unix socket, or both. Thread-safe.
  *
  * <p>Every request passes the same checks before it reaches a handler: the size of its headers and
- * body, the token, and whether it is a cross-site request from a browser. Long-polling requests
- * hold no thread.
+ * body, and the {@link AccessPolicy}. Long-polling requests hold no thread.
  */
 public final class HttpServer implements AutoCloseable {
   private static final String STOPPING = "serf-handler is stopping";
@@ -124,8 +127,6 @@ public final class HttpServer implements AutoCloseable {
 
   private static final Pattern PARENT = Pattern.compile("/\\.\\.(/|$)");
 
-  private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[.*]");
-
   /**
    * The settings of a server. Immutable.
    *
@@ -158,8 +159,8 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** The handler for a method and path. An {@code open} route needs no token. */
-  private record Route(RequestHandler handler, boolean open, int maxBodyBytes) {}
+  /** The handler for a method and path. */
+  private record Route(RequestHandler handler, Scope scope, int maxBodyBytes) {}
 
   private final Options options;
   private final System.Logger log;
@@ -176,8 +177,7 @@ public final class HttpServer implements AutoCloseable {
   private final AtomicLong requests = new AtomicLong();
 
   private final @Nullable ApiToken token;
-  private boolean onlyLocal;
-  private volatile boolean isDevelopment;
+  private final AccessPolicy access;
   private final int maxConnections;
   private final LongPolls waiting;
 
@@ -213,6 +213,7 @@ public final class HttpServer implements AutoCloseable {
     this.options = options;
     this.log = log;
     this.token = options.token().map(ApiToken::new).orElse(null);
+    this.access = new AccessPolicy(token != null);
     this.maxConnections = OpenFiles.connections(options.maxConnections(), 2);
     this.waiting = new LongPolls(maxConnections * WAITING_SHARE / ALL_SHARES);
     this.sending = new SlowClients(Math.max(memory / 16, options.maxBodyBytes()));
@@ -297,12 +298,22 @@ public final class HttpServer implements AutoCloseable {
 
   /** Adds a route with its own maximum body size instead of {@link Options#maxBodyBytes}. */
   public HttpServer route(String method, String path, int maxBodyBytes, RequestHandler handler) {
-    return add(method, path, new Route(handler, false, maxBodyBytes));
+    return add(method, path, new Route(handler, Scope.OTHER, maxBodyBytes));
   }
 
   /** Adds a route that requires no token. Use it only for the status of the process. */
   public HttpServer openRoute(String method, String path, RequestHandler handler) {
-    return add(method, path, new Route(handler, true, options.maxBodyBytes()));
+    return add(method, path, new Route(handler, Scope.OPEN, options.maxBodyBytes()));
+  }
+
+  /** Adds a GET route that the client networks may use without the token. */
+  public HttpServer catalogRoute(String path, RequestHandler handler) {
+    return add("GET", path, new Route(handler, Scope.CATALOG, options.maxBodyBytes()));
+  }
+
+  /** Adds a route that other machines may use only from the client networks, and with the token. */
+  public HttpServer registrationRoute(String method, String path, RequestHandler handler) {
+    return add(method, path, new Route(handler, Scope.REGISTRATION, options.maxBodyBytes()));
   }
 
   /** Returns all routes in the form {@code PUT /v1/agent/service/register}. */
@@ -330,12 +341,18 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Makes {@link #start} fail if other machines can reach the port and there is no token. The check
-   * is made on the address that is actually bound, because a host name in the settings can resolve
-   * differently at any time.
+   * Rejects other machines unless they have the token or the client networks admit them. With
+   * neither, {@link #start} fails if other machines can reach the port. The check is made on the
+   * address that is actually bound, because a host name in the settings can resolve differently at
+   * any time.
    */
   public void requireTokenForOthers() {
-    onlyLocal = token == null && !isDevelopment;
+    access.requireTokenForOthers();
+  }
+
+  /** Sets the client networks of the {@link AccessPolicy}. Call it before {@link #start}. */
+  public void clientNetworks(List<IpNetwork> networks, Consumer<Rejection> onRejection) {
+    access.clientNetworks(networks, onRejection);
   }
 
   /**
@@ -343,12 +360,7 @@ public final class HttpServer implements AutoCloseable {
    * address. Call it before adding routes.
    */
   public void openForDevelopment() {
-    isDevelopment = true;
-  }
-
-  /** Returns whether {@link #openForDevelopment} was called. */
-  public boolean isDevelopment() {
-    return isDevelopment;
+    access.openForDevelopment();
   }
 
   /**
@@ -360,11 +372,11 @@ public final class HttpServer implements AutoCloseable {
     InetSocketAddress given = Objects.requireNonNull(options.address());
     InetAddress found =
         given.isUnresolved() ? InetAddress.getByName(given.getHostString()) : given.getAddress();
-    if (onlyLocal && !found.isLoopbackAddress()) {
+    if (access.requiresLoopback() && !found.isLoopbackAddress()) {
       throw new IOException(
           "other machines can reach "
               + found.getHostAddress()
-              + ", so the API needs a token; set api.token_file");
+              + ", so the API needs a token; set api.token_file or api.client_networks");
     }
     address = found;
     port.setHost(found.getHostAddress());
@@ -525,12 +537,16 @@ public final class HttpServer implements AutoCloseable {
       }
       Route route = route(request.getMethod(), path);
       Sender sender = sender(request, query);
-      rejectCrossSite(request, route.open() && path.endsWith(".js"));
-      if (!route.open() && token != null && !sender.allowed()) {
-        throw new HttpException(
-            403, "this request requires the API token in the X-Consul-Token header");
-      }
       InetAddress client = client(request);
+      AccessPolicy.rejectCrossSite(
+          request.getHeaders(), route.scope() == Scope.OPEN && path.endsWith(".js"));
+      if (connection(request) instanceof SocketConnector.Connection) {
+        access.checkSocket(route.scope(), sender);
+      } else if (tls != null && !request.isSecure()) {
+        throw new HttpException(400, "this port requires https");
+      } else {
+        access.checkPort(request, route.scope(), sender, client);
+      }
       String method = request.getMethod();
       CompletableFuture<byte[]> received =
           method.equals("GET") || method.equals("HEAD")
@@ -573,17 +589,21 @@ public final class HttpServer implements AutoCloseable {
               ? local.sender()
               : Sender.UNKNOWN;
       return !sender.trusted()
-              && (token == null ? isDevelopment : token.authenticates(request, query))
+              && (token == null ? access.isDevelopment() : token.authenticates(request, query))
           ? sender.withToken()
           : sender;
     }
 
     /** Returns the address of a client, or the loopback address for the Unix socket. */
     private static InetAddress client(Request request) {
-      return request.getConnectionMetaData().getRemoteSocketAddress()
-              instanceof InetSocketAddress address
-          ? address.getAddress()
-          : InetAddress.getLoopbackAddress();
+      if (connection(request) instanceof SocketConnector.Connection) {
+        return InetAddress.getLoopbackAddress();
+      }
+      if (request.getConnectionMetaData().getRemoteSocketAddress()
+          instanceof InetSocketAddress from) {
+        return from.getAddress();
+      }
+      throw new HttpException(400, "the connection is closed");
     }
 
     /** Returns the endpoint of the connection; with TLS, the underlying network endpoint. */
@@ -666,48 +686,6 @@ public final class HttpServer implements AutoCloseable {
         throw new HttpException(400, "the query string is invalid");
       }
       return query;
-    }
-
-    /**
-     * Rejects cross-site requests that a web page sends through a local user's browser. A page can
-     * also reach this port under its own host name (DNS rebinding), so without a token only host
-     * names that no external page can have are accepted. A page cannot reach a Unix socket.
-     *
-     * @param isScript whether the request is for a script that needs no token. Browsers request
-     *     modules with the page's origin, which behind a proxy differs from the Host header that
-     *     arrives here
-     */
-    private void rejectCrossSite(Request request, boolean isScript) {
-      boolean isLocal = connection(request) instanceof SocketConnector.Connection;
-      if (tls != null && !request.isSecure() && !isLocal) {
-        throw new HttpException(400, "this port requires https");
-      }
-      HttpFields headers = request.getHeaders();
-      String origin = headers.get(HttpHeader.ORIGIN);
-      // Browsers request a page's images and scripts without an Origin header. A cross-site link to
-      // the dashboard is allowed.
-      boolean isEmbedded =
-          "cross-site".equals(headers.get("Sec-Fetch-Site"))
-              && !"navigate".equals(headers.get("Sec-Fetch-Mode"));
-      if (isEmbedded
-          || (origin != null
-              && !isScript
-              && !origin.endsWith("://" + headers.get(HttpHeader.HOST)))) {
-        throw new HttpException(403, "cross-origin requests are not allowed");
-      }
-      String host = Request.getServerName(request);
-      if (options.token().isEmpty()
-          && !isLocal
-          && host != null
-          && !ADDRESS.matcher(host).matches()
-          && host.indexOf('.') >= 0
-          && !host.endsWith(".localhost")
-          && !(isDevelopment && host.endsWith(".internal"))) { // As in host.docker.internal.
-        throw new HttpException(
-            403,
-            "unknown host name; use localhost or an IP address, or set a token "
-                + "(api.token_file), which a proxy in front of this port also requires");
-      }
     }
 
     private void write(Request request, Response response, Callback callback, ServerResponse sent) {

@@ -1010,7 +1010,7 @@ class ConsulApiTest {
     "/v1/health/service/web?passing=maybe, 400",
     "/v1/catalog/services?dc=none, 500",
     "/v1/status/leader?dc=none, 500",
-    "/v1/session/list, 501",
+    "/v1/session/create, 501",
     "/v1/txn, 501",
     "/v1/none, 404",
     "/v1/kv/none, 404",
@@ -1018,6 +1018,16 @@ class ConsulApiTest {
   void rejectsUnknownRequests(String path, int status) throws Exception {
     show(snapshot(TEST1));
     assertThat(get(path).statusCode()).isEqualTo(status);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"list", "node/test1", "info/3b3f316d-d403-442f-bde2-49c5291d23c6"})
+  void findsNoSessions(String path) throws Exception {
+    for (String query : List.of("", "?index=1&wait=1ms")) {
+      HttpResponse<String> response = get("/v1/session/" + path + query);
+      assertThat(response.body()).isEqualTo("[]");
+      assertThat(response.headers().firstValue("X-Consul-Index")).contains("1");
+    }
   }
 
   @Test

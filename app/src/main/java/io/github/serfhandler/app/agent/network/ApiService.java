@@ -24,6 +24,7 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.api.ClusterEndpoints;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.network.api.RegistrationApi;
+import io.github.serfhandler.network.api.RejectedClients;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.network.metrics.MonitoringRoutes;
 import io.github.serfhandler.network.ui.Dashboard;
@@ -123,6 +124,8 @@ final class ApiService implements PortService {
     if (settings.isDevelopment()) {
       server.openForDevelopment();
     }
+    server.clientNetworks(
+        settings.value(SettingsTable.API_CLIENT_NETWORKS), new RejectedClients(LOG)::report);
     this.reasons = clusterMonitor.reasons();
     this.api =
         new ConsulApi(

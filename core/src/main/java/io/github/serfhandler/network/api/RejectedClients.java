@@ -1,0 +1,61 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.http.AccessPolicy.Rejection;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Reports rejected API requests from the network in the log and in {@code status}, because many
+ * clients retry silently. Thread-safe.
+ *
+ * <p>A known client's rejected registration or heartbeat is a warning. Anything else is a note, so
+ * that a port scanner raises no alert. Only a few clients are reported in each interval.
+ */
+public final class RejectedClients {
+  /** Less than the time for which {@code status} shows an incident. */
+  private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
+
+  private static final int MAX_CLIENTS = 3;
+
+  private final System.Logger log;
+
+  /** The clients that were reported in this interval, by whether the report was a warning. */
+  private final Map<Boolean, Set<String>> reported = new HashMap<>();
+
+  private long intervalStart = System.nanoTime();
+
+  /** Creates a reporter that logs {@link Incident}s. */
+  public RejectedClients(System.Logger log) {
+    this.log = log;
+  }
+
+  /** Reports a rejection, except at the dashboard, where every login begins with one. */
+  public synchronized void report(Rejection rejection) {
+    if (rejection.client().isLoopbackAddress() || rejection.path().startsWith("/ui/")) {
+      return;
+    }
+    if (System.nanoTime() - intervalStart >= INTERVAL_NANOS) {
+      intervalStart = System.nanoTime();
+      reported.clear();
+    }
+    boolean isWarning = rejection.isLostChange();
+    String client = Addresses.text(rejection.client());
+    Set<String> clients = reported.computeIfAbsent(isWarning, any -> new HashSet<>());
+    if (clients.size() < MAX_CLIENTS && clients.add(client)) {
+      String summary = "the HTTP API rejected a request from " + client;
+      String message =
+          summary + " to " + SafeText.quote(rejection.path()) + ": " + rejection.reason();
+      log.log(
+          Level.WARNING,
+          new Incident(ProblemCode.API_CLIENT_REJECTED, isWarning, summary, message));
+    }
+  }
+}

@@ -1,0 +1,35 @@
+package io.github.serfhandler.network.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.util.http.AccessPolicy.Rejection;
+import java.io.IOException;
+import java.net.InetAddress;
+import org.junit.jupiter.api.Test;
+
+class RejectedClientsTest {
+  private final RecordingLog log = new RecordingLog();
+  private final RejectedClients clients = new RejectedClients(log);
+
+  private void reject(String client, String path, boolean isLostChange) throws IOException {
+    clients.report(new Rejection(InetAddress.getByName(client), path, isLostChange, "no token"));
+  }
+
+  @Test
+  void ignoresLoopbackAndTheLoginOfTheDashboard() throws IOException {
+    reject("127.0.0.1", "/v1/catalog/nodes", false);
+    reject("10.0.0.1", "/ui/data/state", false);
+    assertThat(log.lines()).isEmpty();
+  }
+
+  @Test
+  void scannersNeitherFloodTheLogNorHideALostHeartbeat() throws IOException {
+    for (int i = 0; i < 100; i++) {
+      reject("10.0.0." + i / 2, "/metrics", false);
+    }
+    assertThat(log.take()).hasSize(3).doesNotHaveDuplicates();
+    reject("10.0.1.1", "/v1/agent/check/pass/a", true);
+    assertThat(log.lines()).singleElement().asString().contains("10.0.1.1", "pass/a", "no token");
+  }
+}
