@@ -238,6 +238,8 @@ _serf_handler() {
 |from-consul|;--consul-config=;
 |from-consul|;--write;
 |from-consul|;--compare;
+|from-consul|;--switch;
+|from-consul|;--accept=;
 ||help|;ui;
 ||help|;doctor;
 ||help|;completion;

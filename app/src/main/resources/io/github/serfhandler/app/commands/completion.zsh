@@ -439,7 +439,11 @@ _serf-handler() {
   [[ $command == ('from-consul') ]] &&
     flags+=('*--write[write definitions and settings, and copy the registrations]')
   [[ $command == ('from-consul') ]] &&
-    flags+=('*--compare[compare services, checks, health and keys]')
+    flags+=('*--compare[compare services, checks, health, DNS and keys]')
+  [[ $command == ('from-consul') ]] &&
+    flags+=('*--switch[stop Consul for good, and take over its ports]')
+  [[ $command == ('from-consul') ]] &&
+    flags+=('*--accept=[treat a topic'\''s steps and differences as advice; may be repeated]:TOPIC:()')
   [[ $command == (''|'help') ]] &&
     choices+=('ui:prints the address of the dashboard')
   [[ $command == (''|'help') ]] &&

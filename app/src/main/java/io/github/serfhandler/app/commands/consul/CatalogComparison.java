@@ -186,10 +186,14 @@ final class CatalogComparison {
               .filter(one -> !text(one.service, "Health").equals("critical"))
               .map(Instance::endpoint)
               .toList();
+      // This node's own instances keep a loopback address.
+      String own = ConsulJson.at(consul.self(), "Member.Addr") + ":";
+      List<String> served =
+          ours.endpoints(name).stream()
+              .map(one -> isComplete ? one : one.replaceFirst("^(127\\.[\\d.]+|::1):", own))
+              .toList();
       addRecords(
-          "the SRV record %s of " + name,
-          isComplete ? theirs.endpoints(name) : healthy,
-          ours.endpoints(name));
+          "the SRV record %s of " + name, isComplete ? theirs.endpoints(name) : healthy, served);
     }
   }
 

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -104,12 +105,7 @@ record ClientSteps(
               + "This command lists this machine's private networks; remove those that you do not trust:\n"
               + commandToSet("api.client_networks", networks));
     }
-    List<String> foreign =
-        consul.services().values().stream()
-            .filter(ConsulAgent::hasForeignAddress)
-            .map(service -> text(service, "ID"))
-            .filter(files.registeredServices::contains)
-            .toList();
+    List<String> foreign = registered(ConsulAgent::hasForeignAddress);
     if (!foreign.isEmpty() && !Listeners.hasToken(settings)) {
       findings.required(
           "remote-registrations",
@@ -117,6 +113,15 @@ record ClientSteps(
               + Findings.names(foreign),
           CREATE_TOKEN);
     }
+  }
+
+  /** Returns the IDs of the selected services that applications have registered. */
+  private List<String> registered(Predicate<JsonValue> selection) {
+    return consul.services().values().stream()
+        .filter(selection)
+        .map(service -> text(service, "ID"))
+        .filter(files.registeredServices::contains)
+        .toList();
   }
 
   private void permissions() {
@@ -130,6 +135,7 @@ record ClientSteps(
     }
     if (Listeners.hasToken(settings)) {
       findings.step(
+          !registered(service -> !ConsulAgent.hasForeignAddress(service)).isEmpty(),
           "api-token",
           "this machine has an API token, without which registrations, heartbeats and keys will get status 403",
           "Give it to all clients before the switch, including the local ones.");
@@ -204,11 +210,8 @@ record ClientSteps(
       String message =
           "Consul's %s is %s"
               .formatted(text(setting, "name"), isSet(setting, "secret") ? "set" : value);
-      if (isSet(setting, "required")) {
-        findings.required(text(setting, "topic"), message, text(setting, "step"));
-      } else {
-        findings.step(text(setting, "topic"), message, text(setting, "step"));
-      }
+      findings.step(
+          isSet(setting, "required"), text(setting, "topic"), message, text(setting, "step"));
     }
   }
 }

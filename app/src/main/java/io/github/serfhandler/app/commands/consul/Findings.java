@@ -80,9 +80,13 @@ final class Findings {
     all.add(new Finding(Kind.STEP, topic, message, step));
   }
 
+  void step(boolean isRequired, String topic, String message, String step) {
+    Kind kind = isRequired && !accepted.contains(topic) ? Kind.REQUIRED : Kind.STEP;
+    all.add(new Finding(kind, topic, message, step));
+  }
+
   void required(String topic, String message, String step) {
-    all.add(
-        new Finding(accepted.contains(topic) ? Kind.STEP : Kind.REQUIRED, topic, message, step));
+    step(true, topic, message, step);
   }
 
   void unknown(String topic, String message, String step) {
