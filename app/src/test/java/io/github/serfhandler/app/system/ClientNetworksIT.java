@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests who may use the HTTP API, with clients at several addresses of a private network. */
+/** Tests the HTTP API and DNS with clients at several addresses of a private network. */
 class ClientNetworksIT {
   private static final String LOOPBACK = "127.0.0.1";
   private static final String SERVER = "10.99.0.1";
@@ -114,6 +114,20 @@ class ClientNetworksIT {
     assertStatus(403, LOOPBACK, PRIVATE);
     assertStatus(403, LISTED, CATALOG);
     assertStatus(403, LISTED, changes);
+  }
+
+  @Test
+  void dnsAtAllAddressesRespondsFromTheAddressThatWasQueried() throws IOException {
+    start(NETWORKS + "dns.listen: 0.0.0.0:8600\n");
+    assertThat(network.run("ip addr add 10.99.1.1 dev lo")).isEmpty();
+    for (String address : List.of(SERVER, "10.99.1.1")) {
+      String query =
+          "dig +short +time=1 +tries=1 -b %s @%s -p 8600 n1.node.serf || true"
+              .formatted(LISTED, address);
+      Waiting.until(
+          "a response from " + address,
+          () -> assertThat(network.run(query).strip()).isEqualTo(SERVER));
+    }
   }
 
   private void assertOnlyListedClientsRead() {
