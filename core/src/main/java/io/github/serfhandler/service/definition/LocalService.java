@@ -312,6 +312,12 @@ public record LocalService(
     return details.address().isEmpty() && addr != null ? Addresses.text(addr) : details.address();
   }
 
+  /** Returns the host name from which the address is resolved; empty if there is none. */
+  public String hostName() {
+    String text = details.address();
+    return Addresses.parse(text) != null || (configured && text.equals("localhost")) ? "" : text;
+  }
+
   /** Returns whether the service is defined in the settings and has a generated ID. */
   public boolean hasDerivedId() {
     return configured && !id.equals(name) && id.equals(toString());

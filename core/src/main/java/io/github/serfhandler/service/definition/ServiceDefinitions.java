@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.regex.Pattern;
 
 /**
  * Reads services from Consul's service definition files. Only the fields {@code service}, {@code
@@ -35,6 +35,9 @@ public final class ServiceDefinitions {
 
   /** Fields of a service or check that are not also settings of Consul. */
   private static final List<String> INNER_KEYS = List.of("name", "interval", "ttl");
+
+  /** A name needs a letter, so that a mistyped IP address is rejected. */
+  private static final Pattern HOST_NAME = Pattern.compile("(?=.*[A-Za-z])\\w[\\w.-]{0,252}");
 
   private static final Set<String> SERVICE_KEYS =
       Set.of(
@@ -303,13 +306,13 @@ public final class ServiceDefinitions {
       // Released versions accept an empty sidecar in JSON, so the service must stay.
       warnings.add(place(file, definition, "connect") + reason);
     }
-    LocalService service = body.service("", address(definition, body)).asConfigured();
+    LocalService service = service(definition, body).asConfigured();
     if (services.containsKey(service.id())) {
       throw new IllegalArgumentException(
           "there is another service with the ID %s; give one of them a different id"
               .formatted(SafeText.quote(service.id())));
     }
-    if (inSettings.contains(service.toString())) {
+    if (!service.details().isUnresolved() && inSettings.contains(service.toString())) {
       throw new IllegalArgumentException(
           service + " is also defined in the setting services; remove one of the definitions");
     }
@@ -333,16 +336,20 @@ public final class ServiceDefinitions {
     }
   }
 
-  private static @Nullable InetAddress address(JsonObject definition, RegistrationBody body) {
+  /** Leaves a host name unresolved, because a definition is valid even while DNS is down. */
+  private static LocalService service(JsonObject definition, RegistrationBody body) {
     String text = body.text("Address");
     InetAddress address = Addresses.parse(text);
-    if (address == null && !text.isEmpty() && !text.equals("localhost")) {
+    if (address != null || text.isEmpty() || text.equals("localhost")) {
+      return body.service("", address == null || address.isLoopbackAddress() ? null : address);
+    } else if (!HOST_NAME.matcher(text).matches()) {
       throw new FieldException(
           definition,
           "address",
-          "the address %s is a host name; use an IP address".formatted(SafeText.quote(text)));
+          "the address %s is invalid; use an IP address or a host name, without a port"
+              .formatted(SafeText.quote(text)));
     }
-    return address == null || address.isLoopbackAddress() ? null : address;
+    return body.service("", null).unresolved();
   }
 
   private void addCheck(ConsulFile file, JsonObject definition) {

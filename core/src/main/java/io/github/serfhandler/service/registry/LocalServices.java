@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -488,7 +489,11 @@ public final class LocalServices {
    */
   public synchronized void configure(List<LocalService> configured) {
     Set<Registration> before = new HashSet<>(registrations.checked());
-    registrations.configure(configured).forEach(tags::withdraw);
+    Map<String, String> addresses = new HashMap<>(last.addresses());
+    addresses.putAll(DefinitionResolver.addresses(this));
+    List<LocalService> resolved =
+        configured.stream().map(one -> DefinitionResolver.restore(one, addresses)).toList();
+    registrations.configure(resolved).forEach(tags::withdraw);
     announcer.newSettings(isAttached());
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {

@@ -9,7 +9,6 @@ import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
-import io.github.serfhandler.util.Addresses;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -323,8 +322,8 @@ public final class Registrar {
     synchronized (services) {
       Map<String, String> names = new TreeMap<>();
       for (Registration one : registrations.all()) {
-        String host = one.service.details().address();
-        if (!host.isEmpty() && Addresses.parse(host) == null) {
+        String host = one.service.hostName();
+        if (!host.isEmpty() && !one.service.configured()) {
           names.put(one.id(), host);
         }
       }

@@ -268,7 +268,7 @@ final class Registrations {
   static List<Registration> effective(Collection<Registration> all) {
     Map<String, List<Registration>> configured =
         all.stream()
-            .filter(one -> one.service.configured())
+            .filter(one -> one.service.configured() && !one.isUnresolved())
             .collect(Collectors.groupingBy(Registration::endpoint));
     return all.stream()
         .filter(

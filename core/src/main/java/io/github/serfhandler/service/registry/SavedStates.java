@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
  *
  * @param times when each service and check entered its status, by {@link #key}
  * @param results the check results by service ID and then by check ID
+ * @param addresses see {@link DefinitionResolver#addresses}
  * @param stopped when that process stopped; the epoch if it was killed
  * @param isOfEarlierBoot whether the machine has rebooted since, so that every service has
  *     restarted
@@ -26,9 +28,11 @@ import java.util.stream.Stream;
 record SavedStates(
     Map<String, Instant> times,
     Map<String, Map<String, CheckResult>> results,
+    Map<String, String> addresses,
     Instant stopped,
     boolean isOfEarlierBoot) {
-  static final SavedStates NONE = new SavedStates(Map.of(), Map.of(), Instant.EPOCH, false);
+  static final SavedStates NONE =
+      new SavedStates(Map.of(), Map.of(), Map.of(), Instant.EPOCH, false);
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
@@ -57,9 +61,13 @@ record SavedStates(
         }
       }
     }
+    Map<String, String> addresses = new HashMap<>();
+    JsonValue hosts = file.member(ServiceStatusFile.HOSTS).orElse(JsonObject.EMPTY);
+    hosts.asObject().members().forEach((host, address) -> addresses.put(host, address.asText()));
     return new SavedStates(
         times,
         results,
+        addresses,
         file.member(ServiceStatusFile.STOPPED)
             .map(time -> Instant.parse(time.asText()))
             .orElse(Instant.EPOCH),

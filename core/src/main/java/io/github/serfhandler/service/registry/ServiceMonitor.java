@@ -120,6 +120,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private final WorkerThread recorder = WorkerThread.shared();
   private final WorkerThread announcer = WorkerThread.shared();
   private final WorkerThread watcher = new WorkerThread();
+  private final WorkerThread resolver = WorkerThread.shared();
+  private final DefinitionResolver names;
 
   /** Null if ports are not watched. */
   private volatile @Nullable PortWatch ports;
@@ -171,6 +173,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.statusFile = new StateFile(store, confDir, STATUS_FILE, LOG);
     this.privateFile =
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
+    this.names = new DefinitionResolver(services, InetAddress::getAllByName);
     this.begin = now;
     this.plans = services.newPassLimiter();
     this.changes = RateLimiter.every(TAG_INTERVAL_NANOS, BURST, /* maxDebt= */ 0, now);
@@ -227,6 +230,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       return;
     }
     status.start();
+    resolver.start("service-names", () -> names.refresh(address), LOG);
     checker.startWithoutDisk("checks", this::check, LOG);
     recorder.startWithoutDisk("service-record", this::record, LOG);
     announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
@@ -430,6 +434,13 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
               .because("its host name cannot be resolved")
               .fix("add the name to DNS, or register an IP address"));
     }
+    Set<String> stale = names.stale.get();
+    if (!stale.isEmpty()) {
+      found.add(
+          Problem.warning(ProblemCode.ADDRESS_UNRESOLVED, "cannot resolve " + Names.of(stale))
+              .because("services that are defined with this host name keep their last address")
+              .fix("add the name to DNS, or correct the address in services_dir"));
+    }
     Map<String, List<String>> unrunnable = new TreeMap<>();
     for (CheckState check : services.checks()) {
       if (!check.problem().isEmpty()) {
@@ -506,6 +517,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   public void close() {
     services.checkRequests().onRequest(() -> {});
     services.stopMonitoring();
+    resolver.close(); // A lookup cannot be interrupted, so it is not awaited.
     checker.close();
     runner.wakeup();
     WorkerThread.closeAll(

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  */
 final class ServiceStatusFile {
   static final String BOOT = "boot";
+  static final String HOSTS = "hosts";
   static final String STOPPED = "stopped";
 
   private ServiceStatusFile() {}
@@ -89,9 +90,12 @@ final class ServiceStatusFile {
                         .put("reason", reason)
                         .put("checks", JsonArray.EMPTY)
                         .build()));
+    JsonObject.Builder hosts = JsonObject.builder();
+    DefinitionResolver.addresses(services).forEach(hosts::put);
     return JsonObject.builder()
         .put("pid", ProcessHandle.current().pid())
         .put(BOOT, BootId.current())
+        .put(HOSTS, hosts.build())
         .put("problem", services.problem())
         .put("services", JsonArray.of(all));
   }

@@ -93,7 +93,7 @@ class ServiceDefinitionsTest {
       delimiter = '|',
       textBlock =
           """
-          a.hcl | service {¶name = "a"¶address = "db.lan"¶} | 3 | host name
+          a.hcl | service {¶name = "a"¶address = "db.lan:80"¶} | 3 | host name
           a.hcl | service {¶name = "a"¶port = "80"¶} | 3 | expected a number
           a.hcl | service {¶name = "a"¶meta { b = 1 }¶} | 3 | Meta: expected a string
           a.hcl | service {¶name = "a"¶connect { native = true }¶} | 3 | no service mesh
