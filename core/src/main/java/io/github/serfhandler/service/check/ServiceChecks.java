@@ -23,6 +23,9 @@ public final class ServiceChecks {
    */
   private static final long STARTUP_GRACE_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** How long after a registration an added check still counts as part of it. */
+  private static final Duration REGISTRATION_WINDOW = Duration.ofSeconds(30);
+
   /** When the service was registered. */
   public final Instant added;
 
@@ -35,6 +38,14 @@ public final class ServiceChecks {
 
   /** Whether the service was drained or restarted and has not been healthy since. */
   private boolean isRestarting;
+
+  /** Whether all checks have passed together in this process. Having no checks does not count. */
+  private boolean hasPassed;
+
+  private boolean awaitsFirstPass;
+
+  /** When the service was first registered, or last registered without checks. */
+  private Instant registered;
 
   /**
    * Creates the state of a service that has no checks yet.
@@ -49,6 +60,40 @@ public final class ServiceChecks {
     this.damper = old == null ? new FlapDamper() : old.damper;
     this.drainEnd = old == null ? null : old.drainEnd;
     this.isRestarting = old != null && old.isRestarting;
+    this.registered = added;
+  }
+
+  /**
+   * Continues the history of an earlier registration with the same ID, after all checks were added.
+   *
+   * <p>Vault registers its service first, and then its check. The service is in rotation in
+   * between, which does not show that it has been healthy.
+   */
+  public void continueFrom(ServiceChecks old, Instant time) {
+    hasPassed = old.hasPassed;
+    registered = checks.isEmpty() && !hasPassed ? time : old.registered;
+    boolean completesRegistration =
+        checks.size() > old.checks.size() && time.isBefore(registered.plus(REGISTRATION_WINDOW));
+    awaitsFirstPass = old.awaitsFirstPass || completesRegistration;
+    notePass();
+  }
+
+  private void notePass() {
+    if (!checks.isEmpty()
+        && all().stream().allMatch(check -> check.status().compareTo(HealthStatus.WARNING) <= 0)) {
+      hasPassed = true;
+      awaitsFirstPass = false;
+    }
+  }
+
+  /** Returns whether the service has been in rotation only because its checks were missing. */
+  public boolean awaitsFirstPass() {
+    return awaitsFirstPass && !checks.isEmpty();
+  }
+
+  /** Restores {@link #awaitsFirstPass} from the state of an earlier process. */
+  public void requireFirstPass() {
+    awaitsFirstPass = true;
   }
 
   public void add(CheckTracker check) {
@@ -167,6 +212,7 @@ public final class ServiceChecks {
     boolean mayHaveBeenRestarting = check.mayBeRestarting();
     boolean mayHaveBeenTransient = check.mayBeTransient();
     check.record(result, time, now);
+    notePass();
     settle();
     return wasAwaited
         || mayHaveBeenRestarting != check.mayBeRestarting()

@@ -129,6 +129,9 @@ final class CheckScheduler {
       known.setShowsRole(service.isActiveStandby());
       checks.add(known);
     }
+    if (same != null && !service.configured()) {
+      checks.continueFrom(same, clock.instant());
+    }
     return checks;
   }
 

@@ -161,7 +161,9 @@ final class FailOpenPolicy {
 
   /** Returns whether a service must not get traffic while it is out of rotation. */
   boolean isExcluded(Registration service) {
-    return service.service.isActiveStandby() || failedAlone.contains(service.id());
+    return service.service.isActiveStandby()
+        || service.checks.awaitsFirstPass()
+        || failedAlone.contains(service.id());
   }
 
   /** Returns whether a service is unhealthy or flapping while half of its instances are down. */

@@ -71,8 +71,10 @@ final class SavedReports implements RegistryWriter.Part {
   private static final String SINCE = "since";
   private static final String UNREPORTED = "unreported";
   private static final String ADDED = "added";
+  private static final String NEVER_HEALTHY = "never_healthy";
 
-  private record Report(CheckState state, boolean isUnreported, boolean isAdded) {}
+  private record Report(
+      CheckState state, boolean isUnreported, boolean isAdded, boolean awaitsFirstPass) {}
 
   /** The content of a file, and when its modification time was set, as of {@link #nanoTime}. */
   private record Saved(List<Report> reports, long at) {}
@@ -159,6 +161,9 @@ final class SavedReports implements RegistryWriter.Part {
       JsonValue json = file.required(CHECKS).member(check.spec.id()).orElse(null);
       if (json == null || !check.isTtl()) {
         continue;
+      }
+      if (json.member(NEVER_HEALTHY).filter(JsonValue::asBoolean).isPresent()) {
+        service.checks.requireFirstPass();
       }
       HealthStatus status =
           HealthStatus.valueOf(json.required(STATUS).asText().toUpperCase(Locale.ROOT));
@@ -299,7 +304,13 @@ final class SavedReports implements RegistryWriter.Part {
   private static List<Report> reports(Registration service) {
     return service.checks.all().stream()
         .filter(CheckTracker::isTtl)
-        .map(check -> new Report(check.state(), check.isUnreported(), check.isAdded()))
+        .map(
+            check ->
+                new Report(
+                    check.state(),
+                    check.isUnreported(),
+                    check.isAdded(),
+                    service.checks.awaitsFirstPass()))
         .toList();
   }
 
@@ -315,6 +326,7 @@ final class SavedReports implements RegistryWriter.Part {
               .put(SINCE, state.since().toString())
               .put(UNREPORTED, report.isUnreported())
               .put(ADDED, report.isAdded())
+              .put(NEVER_HEALTHY, report.awaitsFirstPass())
               .build());
     }
     JsonObject.Builder json = JsonObject.builder().put("id", id).put(ServiceStatusFile.BOOT, boot);

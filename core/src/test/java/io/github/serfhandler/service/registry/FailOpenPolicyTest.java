@@ -174,6 +174,94 @@ class FailOpenPolicyTest {
     assertThat(inRotationWhenAllFail()).isEmpty();
   }
 
+  private void registerWithoutChecks() {
+    services.adopt(tags);
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "db", "shop", "db", 5432, null, List.of(), Map.of(), List.of(), false));
+    run(1);
+  }
+
+  private void add(CheckSpec check) {
+    services.registrar().addCheck("db", check, Owner.TRUSTED);
+  }
+
+  private void restart() {
+    close();
+    open();
+    services.adopt(tags);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'TTL': '5s', 'Status': 'critical'}",
+        "{'TTL': '5s'}",
+        "{'TCP': 'db:5432', 'Interval': '1s'}"
+      })
+  void anInstanceWhoseCheckFollowsItsRegistrationHasNotBeenHealthy(String json) {
+    result = CheckResult.of(CRITICAL, "");
+    for (int registration = 0; registration < 2; registration++) {
+      registerWithoutChecks();
+      add(check(json));
+      run(60);
+      assertThat(inRotationWhenAllFail()).isEmpty();
+      restart();
+      run(60);
+      add(check(json));
+      run(1);
+      assertThat(inRotationWhenAllFail()).isEmpty();
+    }
+  }
+
+  @Test
+  void aRestartBeforeTheTagsShowTheCheckDoesNotMakeAnInstanceEligible() {
+    registerWithoutChecks();
+    add(check("{'TTL': '5s', 'Status': 'critical'}"));
+    restart();
+    run(1);
+    assertThat(inRotationWhenAllFail()).isEmpty();
+  }
+
+  @Test
+  void allChecksThatFollowARegistrationHaveToPass() {
+    registerWithoutChecks();
+    add(tcp(1));
+    run(1);
+    add(check("{'ID': 'second', 'TTL': '5s', 'Status': 'critical'}"));
+    run(5);
+    assertThat(inRotationWhenAllFail()).isEmpty();
+  }
+
+  @Test
+  void anInstanceFailsOpenOnceItsSeparateCheckHasPassed() {
+    CheckSpec ttl = check("{'TTL': '5s', 'Status': 'critical'}");
+    registerWithoutChecks();
+    add(ttl);
+    run(1);
+    assertThat(services.registrar().report("c", PASSING, "")).isTrue();
+    run(60);
+    assertThat(own().down()).isTrue();
+    assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+    registerWithoutChecks();
+    add(ttl);
+    run(1);
+    restart();
+    run(1);
+    assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+  }
+
+  @Test
+  void aFaultyCheckThatIsAddedLaterFailsOpen() {
+    registerWithoutChecks();
+    run(30);
+    add(tcp(1));
+    become(CRITICAL);
+    assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+  }
+
   @Test
   void anExplicitFallHasAShorterGracePeriod() {
     peer(HEALTHY);
