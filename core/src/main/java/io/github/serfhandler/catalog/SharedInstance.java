@@ -1,10 +1,12 @@
 package io.github.serfhandler.catalog;
 
+import java.net.InetAddress;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines, for the HTTP API and DNS, which service IDs are in rotation when several IDs share
- * one instance. Stateless.
+ * one instance, and the ID of an instance that has none. Stateless.
  */
 public final class SharedInstance {
   private SharedInstance() {}
@@ -21,6 +23,22 @@ public final class SharedInstance {
     return instance.down()
         ? !instance.metadata().labels().tags().containsAll(entry.labels().tags())
         : entry.checks().stream().anyMatch(Listing.Check::isCritical);
+  }
+
+  /**
+   * Generates the ID of an instance that was not registered with one.
+   *
+   * @param nodeAddr the address of the instance's node
+   * @param addr the instance's own address
+   */
+  public static String generatedId(
+      String node,
+      @Nullable InetAddress nodeAddr,
+      String service,
+      int port,
+      @Nullable InetAddress addr) {
+    String id = node + ":" + service + ":" + port;
+    return addr == null || addr.equals(nodeAddr) ? id : id + ":" + addr.getHostAddress();
   }
 
   /** Returns the tags of all IDs that are in rotation while the instance is. */

@@ -384,7 +384,8 @@ final class CatalogData {
       for (ServiceRegistration one : node.services()) {
         if (one.metadata().listing().entries().isEmpty()) {
           for (String name : List.of(one.service(), one.product() + "-" + one.service())) {
-            ids.add(ServiceEntry.id(nodeName, node.addr(), name, one.port(), one.addr()));
+            ids.add(
+                SharedInstance.generatedId(nodeName, node.addr(), name, one.port(), one.addr()));
           }
         }
       }

@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Addresses;
 import java.net.Inet4Address;
@@ -230,23 +231,8 @@ record Datacenter(
     String id() {
       return registered != null
           ? registered.id()
-          : id(node.name(), node.addr(), service, instance.port(), instance.addr());
-    }
-
-    /**
-     * Generates the ID of an instance that was not registered with one.
-     *
-     * @param nodeAddr the address of the instance's node
-     * @param addr the instance's own address
-     */
-    static String id(
-        String node,
-        @Nullable InetAddress nodeAddr,
-        String service,
-        int port,
-        @Nullable InetAddress addr) {
-      String id = node + ":" + service + ":" + port;
-      return addr == null || addr.equals(nodeAddr) ? id : id + ":" + addr.getHostAddress();
+          : SharedInstance.generatedId(
+              node.name(), node.addr(), service, instance.port(), instance.addr());
     }
 
     /**

@@ -6,11 +6,11 @@ import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.network.api.ResponseWriter.ShownCheck;
 import io.github.serfhandler.network.api.ResponseWriter.ShownService;
 import io.github.serfhandler.service.check.CheckState;
@@ -115,7 +115,7 @@ final class LocalResponses {
       LocalService one = state.service();
       String product = one.product().isEmpty() ? newest.defaultProduct().orElse("") : one.product();
       for (String name : List.of(one.name(), product + "-" + one.name())) {
-        if (id.equals(ServiceEntry.id(self, own, name, one.port(), one.addr()))) {
+        if (id.equals(SharedInstance.generatedId(self, own, name, one.port(), one.addr()))) {
           return one.id();
         }
       }
