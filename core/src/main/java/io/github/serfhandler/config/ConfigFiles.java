@@ -190,6 +190,13 @@ class ConfigFiles {
     return products;
   }
 
+  /** Returns the directories that can hold a product's value files, including empty ones. */
+  List<String> productDirectories() {
+    return names(confDir, "").stream()
+        .filter(name -> !DefaultNames.contains(name) && Files.isDirectory(confDir.resolve(name)))
+        .toList();
+  }
+
   /** Returns the names of a product's keys that have a history file or a value file. */
   SortedSet<String> names(String product) {
     SortedSet<String> names = namesOfRecords(product);

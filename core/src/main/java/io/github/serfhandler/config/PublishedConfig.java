@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads this node's configuration for files that are rendered from it. One thread reads; any thread
@@ -29,6 +31,9 @@ public final class PublishedConfig {
   private final Map<Path, FileFingerprint> read = new ConcurrentHashMap<>();
   private final Set<String> used = ConcurrentHashMap.newKeySet();
   private final Map<String, List<String>> listed = new ConcurrentHashMap<>();
+
+  /** The products that the current pass has listed; null if it has not. */
+  private volatile @Nullable List<String> products;
 
   /**
    * Creates a reader for the given configuration directories.
@@ -53,6 +58,7 @@ public final class PublishedConfig {
     read.clear();
     used.clear();
     listed.clear();
+    products = null;
   }
 
   /**
@@ -128,6 +134,20 @@ public final class PublishedConfig {
     return names;
   }
 
+  /** Returns the products that may have keys on this node. */
+  public List<String> products() {
+    List<String> known = Objects.requireNonNullElseGet(products, this::listProducts);
+    products = known;
+    return known;
+  }
+
+  private List<String> listProducts() {
+    return directories.stream()
+        .flatMap(files -> files.productDirectories().stream())
+        .distinct()
+        .toList();
+  }
+
   private List<String> list(String product) {
     return directories.stream()
         .flatMap(files -> files.namesOfFiles(product).stream())
@@ -160,16 +180,16 @@ public final class PublishedConfig {
         return false;
       }
     }
-    for (Map.Entry<String, List<String>> product : listed.entrySet()) {
-      try {
-        if (!product.getValue().equals(list(product.getKey()))) {
-          return false;
-        }
-      } catch (StoreException e) {
-        return false; // The next pass reports the error.
-      }
+    List<String> known = products;
+    if (known != null) {
+      directories.forEach(files -> FileEvents.trackEntries(files.confDir()));
     }
-    return true;
+    try {
+      return (known == null || known.equals(listProducts()))
+          && listed.entrySet().stream().allMatch(one -> one.getValue().equals(list(one.getKey())));
+    } catch (StoreException e) {
+      return false; // The next pass reports the error.
+    }
   }
 
   /** Returns the keys of this node as {@code PRODUCT/KEY}. */

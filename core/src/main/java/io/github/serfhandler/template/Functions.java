@@ -1,6 +1,8 @@
 package io.github.serfhandler.template;
 
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublishedConfig;
+import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonBool;
 import io.github.serfhandler.json.JsonNumber;
@@ -55,16 +57,19 @@ final class Functions extends AbstractExtension {
   private static final Pattern WORD = Pattern.compile("[^\\s\"'\\[\\](),;=/]{3,}");
 
   private final PublishedConfig config;
+  private final KvReader pairs;
   private final Model model;
   private final Map<String, Object> configRead = new HashMap<>();
+
   private final Set<String> requested = new HashSet<>();
   private final Set<String> assigned = new HashSet<>();
   private final Utf8Buffer out = new Utf8Buffer();
   private final RenderTime time;
 
   /** Creates the functions for one rendering. Each function checks the rendering's time limit. */
-  Functions(PublishedConfig config, Model model, RenderTime time) {
-    this.config = config;
+  Functions(KvReader pairs, Model model, RenderTime time) {
+    this.config = pairs.config;
+    this.pairs = pairs;
     this.model = model;
     this.time = time;
   }
@@ -125,28 +130,38 @@ final class Functions extends AbstractExtension {
 
   @Override
   public Map<String, Function> getFunctions() {
-    return Map.of(
-        "products", new LambdaFunction(given -> model.products()),
-        "services", new LambdaFunction(this::services, "product"),
-        "instances", new LambdaFunction(this::instances, "product", "service", "down"),
-        "nodes", new LambdaFunction(given -> model.nodes()),
-        "node", new LambdaFunction(given -> model.node(text(given, "name")), "name"),
-        "tags", new LambdaFunction(given -> model.tags(text(given, "node")), "node"),
-        "nearest", new LambdaFunction(this::nearest, "instances"),
-        "config", new LambdaFunction(this::config, "product", "key"),
-        "keys", new LambdaFunction(given -> config.keys(text(given, "product")), "product"),
-        "range", new LimitedRange());
+    // A function hides a template's macro of the same name, so avoid common words for new ones.
+    Map<String, Function> all = new HashMap<>();
+    all.put("products", new LambdaFunction(given -> model.products()));
+    all.put("services", new LambdaFunction(this::services, "product", "down"));
+    all.put("instances", new LambdaFunction(this::instances, "product", "service", "down", "tag"));
+    all.put("nodes", new LambdaFunction(given -> model.nodes()));
+    all.put("node", new LambdaFunction(given -> model.node(text(given, "name")), "name"));
+    all.put("tags", new LambdaFunction(given -> model.tags(text(given, "node")), "node"));
+    all.put("nearest", new LambdaFunction(this::nearest, "instances"));
+    all.put("config", new LambdaFunction(this::config, "product", "key"));
+    all.put("keys", new LambdaFunction(given -> config.keys(text(given, "product")), "product"));
+    all.put("kv_get", new LambdaFunction(this::kvGet, "name"));
+    all.put("kv_list", new LambdaFunction(this::kvList, "prefix", "recurse"));
+    all.put("range", new LimitedRange());
+    return all;
   }
 
   @Override
   public Map<String, Filter> getFilters() {
     return Map.of(
-        "json", new LambdaFunction(this::json),
-        "shell", new LambdaFunction(this::shell),
-        "merge", new Merge(),
-        "join", new LimitedJoin(),
-        "replace", new LambdaFunction(Functions::replace, "replace_pairs"),
-        "split", new LambdaFunction(this::split, "delimiter"));
+        "json",
+        new LambdaFunction(this::json),
+        "shell",
+        new LambdaFunction(this::shell),
+        "merge",
+        new Merge(),
+        "join",
+        new LimitedJoin(),
+        "replace",
+        new LambdaFunction(Functions::replace, "replace_pairs"),
+        "split",
+        new LambdaFunction(this::split, "delimiter"));
   }
 
   /**
@@ -199,18 +214,20 @@ final class Functions extends AbstractExtension {
   }
 
   private Object services(Map<String, Object> given) {
-    if (given.isEmpty()) {
-      return model.services();
+    boolean withDown = Boolean.TRUE.equals(given.get("down"));
+    if (!given.containsKey("product")) {
+      return model.services(withDown);
     }
     String product = text(given, "product");
     requested.add(product);
-    return model.services(product);
+    return model.services(product, withDown);
   }
 
   private Object instances(Map<String, Object> given) {
     List<String> names = names(given, "service");
     requested.add(String.join("/", names));
-    return model.instances(names.get(0), names.get(1), Boolean.TRUE.equals(given.get("down")));
+    String tag = given.containsKey("tag") ? text(given, "tag") : "";
+    return model.instances(names.get(0), names.get(1), Boolean.TRUE.equals(given.get("down")), tag);
   }
 
   /** Returns the products and services that the template asked for. */
@@ -235,10 +252,30 @@ final class Functions extends AbstractExtension {
     return configRead.computeIfAbsent(
         name,
         unread ->
-            plain(
-                config
-                    .read(names.get(0), names.get(1))
-                    .orElseThrow(() -> new NoSuchElementException(name))));
+            plain(config.read(names.get(0), names.get(1)).orElseThrow(() -> missingConfig(name))));
+  }
+
+  /** Omits the stored keys of pairs, which are hashes, and their names, which are private. */
+  private NoSuchElementException missingConfig(String name) {
+    List<String> known = new ArrayList<>(config.names());
+    boolean hasPairs = known.removeIf(key -> PlainPair.isKey(Key.parse(key)));
+    String hint = hasPairs ? " (read KV keys with kv_get)" : "";
+    String others =
+        known.isEmpty() ? "or any other configuration" : "only: " + String.join(", ", known);
+    return new NoSuchElementException("configuration \"%s\"%s, %s".formatted(name, hint, others));
+  }
+
+  private Object kvGet(Map<String, Object> given) {
+    String name = text(given, "name").replaceFirst("^/", "");
+    return configRead.computeIfAbsent(
+        "KV key \"" + name + "\"",
+        label -> pairs.get(name).orElseThrow(() -> new NoSuchElementException(label)));
+  }
+
+  private Object kvList(Map<String, Object> given) {
+    String prefix = text(given, "prefix").replaceFirst("^/", "");
+    boolean recurse = Boolean.TRUE.equals(given.get("recurse"));
+    return configRead.computeIfAbsent(recurse + " " + prefix, any -> pairs.list(prefix, recurse));
   }
 
   /**
@@ -247,7 +284,7 @@ final class Functions extends AbstractExtension {
    * process.
    */
   String withoutValues(String error, CharSequence template) {
-    String values = configRead.toString().toLowerCase(Locale.ROOT);
+    String values = configRead.values().toString().toLowerCase(Locale.ROOT);
     String known = template.toString();
     return WORD.matcher(error)
         .replaceAll(
@@ -263,17 +300,8 @@ final class Functions extends AbstractExtension {
    * is defined} handle it.
    */
   static final class MissingConfigException extends AttributeNotFoundException {
-    MissingConfigException(String name, List<String> known, int line, String file) {
-      super(
-          null,
-          "this node has no configuration \""
-              + name
-              + (known.isEmpty()
-                  ? "\", or any other configuration"
-                  : "\", only: " + String.join(", ", known)),
-          name,
-          line,
-          file);
+    MissingConfigException(String what, int line, String file) {
+      super(null, "this node has no " + what, what, line, file);
     }
   }
 
@@ -416,8 +444,7 @@ final class Functions extends AbstractExtension {
       try {
         return body.apply(given);
       } catch (NoSuchElementException e) {
-        throw new MissingConfigException(
-            String.valueOf(e.getMessage()), config.names(), line, self.getName());
+        throw new MissingConfigException(String.valueOf(e.getMessage()), line, self.getName());
       } catch (IllegalArgumentException | ClassCastException | NullPointerException e) {
         throw new PebbleException(e, String.valueOf(e.getMessage()), line, self.getName());
       }

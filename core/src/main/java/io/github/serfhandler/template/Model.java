@@ -1,18 +1,22 @@
 package io.github.serfhandler.template;
 
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.Verdict;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.Addresses;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -33,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Model {
   private static final List<String> SERVICE_FIELDS = List.of("product", "name", "instances");
+
+  /** The fields that loops and {@code json} list. Adding one would change existing files. */
   private static final List<String> INSTANCE_FIELDS =
       List.of(
           "node",
@@ -48,6 +54,7 @@ final class Model {
           "held",
           "down",
           "warning");
+
   private static final List<String> NODE_FIELDS =
       List.of("name", "addr", "status", "roles", "products", "tags", "distance");
 
@@ -87,15 +94,15 @@ final class Model {
     return List.copyOf(snapshot.view().products().keySet());
   }
 
-  List<String> services(String product) {
-    return List.copyOf(snapshot.view().services(product).keySet());
+  List<String> services(String product, boolean withDown) {
+    return List.copyOf((withDown ? withDown() : snapshot.view()).services(product).keySet());
   }
 
-  List<ModelFields> services() {
+  List<ModelFields> services(boolean withDown) {
     List<ModelFields> all = new ArrayList<>();
-    for (String product : products()) {
-      for (String service : services(product)) {
-        List<ModelFields> instances = instances(product, service, false);
+    for (String product : (withDown ? withDown() : snapshot.view()).products().keySet()) {
+      for (String service : services(product, withDown)) {
+        List<ModelFields> instances = instances(product, service, false, "");
         all.add(
             new ModelFields(
                 "",
@@ -105,7 +112,8 @@ final class Model {
                     switch (field) {
                       case "product" -> product;
                       case "name" -> service;
-                      default -> instances;
+                      case "instances" -> instances;
+                      default -> null;
                     }));
       }
     }
@@ -116,12 +124,16 @@ final class Model {
    * Returns the instances of a service.
    *
    * @param withDown whether to include instances that are out of rotation
+   * @param tag the service tag that the instances must have; empty for all instances
    */
-  List<ModelFields> instances(String product, String service, boolean withDown) {
+  List<ModelFields> instances(String product, String service, boolean withDown, String tag) {
     List<ModelFields> all = new ArrayList<>();
     View view = withDown ? withDown() : snapshot.view();
     for (Instance instance : view.instances(product, service)) {
       ServiceRegistration registration = instance.source();
+      if (!tag.isEmpty() && !hasTag(SharedInstance.tags(registration), tag)) {
+        continue;
+      }
       ServiceMetadata labels = registration.metadata().labels();
       String addr = Addresses.text(instance.addr());
       String host = instance.addr() instanceof Inet4Address ? addr : "[" + addr + "]";
@@ -146,10 +158,30 @@ final class Model {
                     case "held" -> snapshot.verdict(instance).status() == Verdict.Status.HELD;
                     case "down" ->
                         registration.down() || !snapshot.verdict(instance).isInRotation();
-                    default -> registration.metadata().isWarning();
+                    case "warning" -> registration.metadata().isWarning();
+                    case "id" -> safe(id(instance, tag));
+                    default -> null;
                   }));
     }
     return all;
+  }
+
+  private static boolean hasTag(List<String> tags, String tag) {
+    return tags.stream().anyMatch(tag::equalsIgnoreCase);
+  }
+
+  /** Returns the ID as in the HTTP API. Of several, it prefers one in rotation with the tag. */
+  private String id(Instance instance, String tag) {
+    ServiceRegistration source = instance.source();
+    InetAddress node = snapshot.node(instance.node()).map(Node::addr).orElse(null);
+    return source.metadata().listing().entries().stream()
+        .min(
+            Comparator.comparing((Listing.Entry one) -> SharedInstance.isExcluded(source, one))
+                .thenComparing(one -> !hasTag(one.labels().tags(), tag)))
+        .map(Listing.Entry::id)
+        .orElse(
+            SharedInstance.generatedId(
+                instance.node(), node, source.service(), instance.port(), instance.addr()));
   }
 
   private View withDown() {
@@ -182,7 +214,8 @@ final class Model {
               case "roles" -> node.roles().stream().map(this::safe).toList();
               case "products" -> node.products().stream().map(this::safe).toList();
               case "tags" -> tags(node.name());
-              default -> distance(node.name());
+              case "distance" -> distance(node.name());
+              default -> null;
             });
   }
 
@@ -227,7 +260,7 @@ final class Model {
 
     @Override
     public @Nullable Object get(@Nullable Object name) {
-      return name instanceof String field && names.contains(field) ? values.apply(field) : null;
+      return name instanceof String field ? values.apply(field) : null;
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.github.serfhandler.template;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.PublishedConfig;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.MissingInputException;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A template with the files that it includes, read again for each rendering. Confined to one
@@ -73,13 +73,14 @@ final class ParsedTemplate {
   private boolean secret;
 
   ParsedTemplate(
-      Path path, PublishedConfig config, Snapshot snapshot, RenderTime time, TemplateFiles files) {
+      Path path, KvReader pairs, Snapshot snapshot, RenderTime time, TemplateFiles files) {
+
     Model model = new Model(snapshot);
     this.path = path;
     this.name = String.valueOf(path.getFileName());
     this.time = time;
     this.files = files;
-    this.functions = new Functions(config, model, time);
+    this.functions = new Functions(pairs, model, time);
     this.engine =
         new PebbleEngine.Builder()
             .loader(new Loader(path.resolveSibling("")))
@@ -126,7 +127,8 @@ final class ParsedTemplate {
         source.append(text);
         texts.put(file, text);
         files.read(file, text);
-        secret |= text.contains("config(") || text.contains("keys(") || FileAccess.isPrivate(file);
+        secret |= Stream.of("config(", "keys(", "kv_get(", "kv_list(").anyMatch(text::contains);
+        secret |= FileAccess.isPrivate(file);
         return new StringReader(text);
       } catch (TextDecoder.EncodingException e) {
         throw new LoaderException(null, file + ":" + e.line() + ": is " + e.reason());

@@ -23,6 +23,7 @@ public final class TemplateRenderer implements Renderer {
 
   private final Path template;
   private final PublishedConfig config;
+  private final KvReader pairs;
   private final Duration timeout;
   private volatile @Nullable TemplateFiles last;
   private final Tracked<Set<String>> requested = new Tracked<>(Set.of());
@@ -42,6 +43,7 @@ public final class TemplateRenderer implements Renderer {
   TemplateRenderer(Path template, PublishedConfig config, Duration timeout) {
     this.template = template.toAbsolutePath();
     this.config = config;
+    this.pairs = new KvReader(config);
     this.timeout = timeout;
   }
 
@@ -77,7 +79,7 @@ public final class TemplateRenderer implements Renderer {
   private ParsedTemplate parse(Snapshot snapshot, RenderTime time) {
     config.begin();
     TemplateFiles files = new TemplateFiles();
-    ParsedTemplate parsed = new ParsedTemplate(template, config, snapshot, time, files);
+    ParsedTemplate parsed = new ParsedTemplate(template, pairs, snapshot, time, files);
     // Set this even if parsing fails, so that isStale() notices when a file is corrected.
     last = files;
     parsed.parse();

@@ -43,7 +43,7 @@ class TemplatesPageTest {
     String page = Files.readString(PAGE);
     Functions functions =
         new Functions(
-            PublishedConfig.none(),
+            new KvReader(PublishedConfig.none()),
             new Model(Snapshot.of(View.EMPTY)),
             new RenderTime(Duration.ZERO));
     for (String function : functions.getFunctions().keySet()) {

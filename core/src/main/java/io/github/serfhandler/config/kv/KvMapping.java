@@ -1,13 +1,20 @@
 package io.github.serfhandler.config.kv;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.render.RenderException;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -108,6 +115,13 @@ public record KvMapping(Key key, JsonObject content) {
     return new KvMapping(candidates.get(0), pair.content());
   }
 
+  /** Returns the value that clients read; empty if it is not UTF-8 text. */
+  public Optional<String> text() {
+    byte[] bytes = PlainPair.of(key, content).map(PlainPair::value).orElseGet(content::line);
+    String text = new String(bytes, UTF_8);
+    return Arrays.equals(text.getBytes(UTF_8), bytes) ? Optional.of(text) : Optional.empty();
+  }
+
   private static JsonObject configuration(PlainPair pair) {
     if (pair.flags() != 0) {
       throw new RejectedException("flags cannot be stored with a product's configuration");
@@ -139,6 +153,32 @@ public record KvMapping(Key key, JsonObject content) {
     String folder = path.substring(0, Math.max(0, path.indexOf('/')));
     return Optional.of(path.equals(name) ? folder : folder.split(",", -1)[0])
         .filter(products::contains);
+  }
+
+  /** Chooses among the keys with the same name, in the order of the KV API. */
+  public static Key choose(String name, List<Key> keys, Function<Key, JsonObject> contents) {
+    Key best = Collections.min(keys, Comparator.comparingInt(key -> rank(name, key)));
+    for (Key other : keys) {
+      if (rank(name, other) == rank(name, best)
+          && !contents.apply(other).equals(contents.apply(best))) {
+        throw new RenderException(
+            "the key %s has different values in the products %s and %s; delete one with: serf-handler config delete %s %s"
+                .formatted(
+                    SafeText.quote(name),
+                    best.product(),
+                    other.product(),
+                    other.product(),
+                    other.name()));
+      }
+    }
+    return best;
+  }
+
+  private static int rank(String name, Key key) {
+    if (!PlainPair.isKey(key)) {
+      return name.equals(key.toString()) ? 0 : 3;
+    }
+    return folderProduct(name, List.of(key.product())).isPresent() ? 1 : 2;
   }
 
   /** Strips the prefix from {@code config/PRODUCT/KEY}, but not from {@code config/db}. */

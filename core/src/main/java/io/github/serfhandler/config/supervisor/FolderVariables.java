@@ -1,20 +1,15 @@
 package io.github.serfhandler.config.supervisor;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KvFolder;
 import io.github.serfhandler.config.kv.KvMapping;
-import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.render.RenderException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -57,7 +52,7 @@ final class FolderVariables {
     Map<String, String> verbatim = new TreeMap<>();
     byName.forEach(
         (name, keys) -> {
-          Key key = choose(name, keys, contents);
+          Key key = KvMapping.choose(name, keys, contents);
           String variable = name.substring(folder.prefix().length());
           String value = text(name, key, contents.apply(key));
           sanitized.put(NOT_PORTABLE.matcher(variable).replaceAll("_"), value);
@@ -69,40 +64,13 @@ final class FolderVariables {
     return sanitized;
   }
 
-  /** Chooses among the keys with the same name, in the order of the KV API. */
-  private static Key choose(String name, List<Key> keys, Function<Key, JsonObject> contents) {
-    Key best = Collections.min(keys, Comparator.comparingInt(key -> rank(name, key)));
-    for (Key other : keys) {
-      if (rank(name, other) == rank(name, best)
-          && !contents.apply(other).equals(contents.apply(best))) {
-        throw new RenderException(
-            "the key %s has different values in the products %s and %s; delete one with: serf-handler config delete %s %s"
-                .formatted(
-                    SafeText.quote(name),
-                    best.product(),
-                    other.product(),
-                    other.product(),
-                    other.name()));
-      }
-    }
-    return best;
-  }
-
-  private static int rank(String name, Key key) {
-    if (!PlainPair.isKey(key)) {
-      return name.equals(key.toString()) ? 0 : 3;
-    }
-    return KvMapping.folderProduct(name, List.of(key.product())).isPresent() ? 1 : 2;
-  }
-
   private static String text(String name, Key key, JsonObject content) {
-    byte[] bytes = PlainPair.of(key, content).map(PlainPair::value).orElseGet(content::line);
-    String text = new String(bytes, UTF_8);
-    if (!Arrays.equals(text.getBytes(UTF_8), bytes)) {
+    Optional<String> text = new KvMapping(key, content).text();
+    if (text.isEmpty()) {
       throw new RenderException(
           "cannot convert the key %s to an environment variable: its value is not UTF-8 text; encode it, or move it out of the key prefix"
               .formatted(SafeText.quote(name)));
     }
-    return text;
+    return text.get();
   }
 }

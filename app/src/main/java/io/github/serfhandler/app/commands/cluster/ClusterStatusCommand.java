@@ -275,10 +275,9 @@ public final class ClusterStatusCommand {
                   count(report.services(), "service"),
                   count(report.handlers(), "node")));
     }
-    report.problems().stream()
-        .map(new PairLabels(invocation::configStore)::apply)
-        .forEach(this::print);
-    report.rollouts().forEach(rollout -> invocation.print(rollout.toString()));
+    PairLabels pairs = new PairLabels(invocation::configStore);
+    report.problems().stream().map(pairs::apply).forEach(this::print);
+    report.rollouts().forEach(rollout -> invocation.print(pairs.apply(rollout.toString())));
   }
 
   private static String count(int number, String thing) {
