@@ -43,7 +43,7 @@ class ManualTest {
     String page = Files.readString(DOCS.resolve("how-to/move-from-consul.md"));
     List<String> surface = Files.readAllLines(Path.of("../compat/surface.txt"));
     List<String> calls =
-        matches("(?s)```sh\n.*?```|`[^`]+`", page)
+        matches("(?s)```(?:sh|yaml)\n.*?```|`[^`]+`", page)
             .flatMap(code -> matches("(?<=(?:[`\n]|[|;&\\d] )serf-handler )[^`|;&\n]+", code))
             .toList();
     assertThat(calls).contains("from-consul --write", "config import --wait", "status");

@@ -95,7 +95,7 @@ record Listeners(ConsulAgent consul, Settings settings) {
     }
     return first.getAddress().isLoopbackAddress()
         ? first
-        : new InetSocketAddress("127.0.0.1", first.getPort());
+        : new InetSocketAddress(InetAddress.getLoopbackAddress(), first.getPort());
   }
 
   /** Reports the new addresses, and those of Consul that nothing would serve. */
