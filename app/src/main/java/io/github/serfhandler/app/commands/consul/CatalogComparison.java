@@ -64,6 +64,7 @@ final class CatalogComparison {
     Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     nodes.forEach(node -> names.addAll(node.services()));
     names.addAll(comparison.daemon().object("/v1/catalog/services").members().keySet());
+    names.remove(ConsulAgent.OWN_SERVICE);
     Map<String, List<Instance>> services = new TreeMap<>();
     for (String name : names) {
       String path = "/v1/health/service/" + ApiClient.encode(name) + "?stale";
@@ -148,7 +149,7 @@ final class CatalogComparison {
 
   private void compareDns(Map<String, List<Instance>> services)
       throws IOException, InterruptedException {
-    List<InetSocketAddress> listeners = new Listeners(consul, settings).ofConsul("DNSAddrs");
+    List<InetSocketAddress> listeners = consul.listeners("DNSAddrs");
     if (listeners.isEmpty()) {
       return;
     }

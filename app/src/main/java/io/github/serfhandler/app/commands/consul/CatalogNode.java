@@ -27,7 +27,7 @@ record CatalogNode(
     List<JsonValue> checks = items(node, "Checks");
     Map<String, String> names = new HashMap<>();
     services.forEach(one -> names.put(text(one, "ID"), text(one, "Service")));
-    boolean isServer = names.remove("consul") != null;
+    boolean isServer = names.remove(ConsulAgent.OWN_SERVICE) != null;
     return new CatalogNode(
         text(node, "Node"),
         text(node, "Address"),

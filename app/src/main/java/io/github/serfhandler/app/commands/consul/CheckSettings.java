@@ -110,9 +110,9 @@ final class CheckSettings {
           if (!ids.isEmpty()) {
             findings.step(
                 "check-settings",
-                "%s is 1 in Consul, but %d in serf-handler: %s"
+                "%s defaults to 1 in Consul, but to %d in serf-handler: %s"
                     .formatted(name, usual, Findings.names(ids)),
-                "To act on the first result, set it to 1 in Consul's definition, and repeat --write.");
+                "To act on the first result, set it explicitly in Consul's definition, and repeat --write.");
           }
         });
     ours.forEach((id, own) -> reportVerification(id, own, findings));

@@ -39,9 +39,8 @@ record ClientSteps(
 
   void run() throws IOException, InterruptedException {
     identity();
-    Listeners listeners = new Listeners(consul, settings);
-    listeners.report(findings);
-    if (listeners.hasRemoteClients()) {
+    new Listeners(consul, settings).report(findings);
+    if (consul.remoteApi().isPresent()) {
       remoteClients();
     }
     permissions();

@@ -120,6 +120,7 @@ record Comparison(
 
   private static Map<String, JsonValue> withoutMarks(Map<String, JsonValue> services) {
     Map<String, JsonValue> all = new HashMap<>(services);
+    all.remove(ConsulAgent.OWN_SERVICE);
     all.replaceAll((id, service) -> RegistrationCopier.unmarked(service));
     return all;
   }

@@ -11,10 +11,14 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The local Consul agent, and the evidence that its lists are complete. Immutable.
@@ -32,6 +36,9 @@ record ConsulAgent(
     Visibility visibility,
     Map<String, JsonValue> services,
     Map<String, JsonValue> checks) {
+  /** The service that Consul registers for each server. */
+  static final String OWN_SERVICE = "consul";
+
   static final String TOKEN_STEP =
       "Set CONSUL_HTTP_TOKEN to a token that has only the policy global-management.";
   private static final String MANAGEMENT_POLICY = "00000000-0000-0000-0000-000000000001";
@@ -49,7 +56,8 @@ record ConsulAgent(
   static ConsulAgent read(ApiClient api) throws IOException, InterruptedException {
     JsonObject self = api.object("/v1/agent/self");
     if (ApiClient.isSerfHandler(self)) {
-      throw new IOException(api + " is serf-handler itself, not Consul");
+      throw new IOException(
+          api + " is serf-handler itself, so this machine has already been switched");
     } else if (!isSet(field(self, "DebugConfig"), "DNSDomain")) {
       throw new IOException(api + " does not show the configuration of a Consul agent");
     }
@@ -109,6 +117,22 @@ record ConsulAgent(
         .filter(check -> text(check, "ServiceID").equals(serviceId))
         .filter(check -> !text(check, "CheckID").equals(maintenanceId(serviceId)))
         .toList();
+  }
+
+  /** Returns the network addresses in these fields, those on loopback first. */
+  List<InetSocketAddress> listeners(String... fields) {
+    return Stream.of(fields)
+        .flatMap(field -> addresses(field).stream())
+        .flatMap(text -> Stream.ofNullable(Addresses.parseWithPort(text)))
+        .sorted(Comparator.comparing(one -> !one.getAddress().isLoopbackAddress()))
+        .toList();
+  }
+
+  /** Returns an address of the API beyond loopback, if it has one. */
+  Optional<InetSocketAddress> remoteApi() {
+    return listeners("HTTPAddrs", "HTTPSAddrs").stream()
+        .filter(one -> !one.getAddress().isLoopbackAddress())
+        .findFirst();
   }
 
   /** Returns the addresses in a field such as {@code DNSAddrs}, without their protocols. */

@@ -17,8 +17,7 @@ import java.util.stream.Stream;
  * its zero value. Stateless.
  */
 final class ConsulJson {
-  private static final Set<String> ZERO =
-      Set.of("\"\"", "\"0s\"", "0", "false", "null", "[]", "{}");
+  private static final Set<String> ZERO = Set.of("0", "false", "null", "[]", "{}");
 
   private ConsulJson() {}
 
@@ -42,7 +41,10 @@ final class ConsulJson {
   }
 
   static boolean isSet(JsonValue json, String name) {
-    return !ZERO.contains(field(json, name).compact());
+    JsonValue value = field(json, name);
+    return value instanceof JsonText
+        ? !List.of("", "0s").contains(value.asText())
+        : !ZERO.contains(value.compact());
   }
 
   /** Returns the first of these fields that is set, as text; empty if none is. */

@@ -11,6 +11,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,9 @@ final class CopyPlan {
     consul.services().forEach(this::add);
     if (!ConsulAgent.checksOf("", consul.checks()).isEmpty()) {
       add("", JsonObject.EMPTY);
+    }
+    if (isSet(consul.config(), "ServerMode")) {
+      consul.remoteApi().ifPresent(this::defineApi);
     }
     Set<String> unloaded = new TreeSet<>(files.definedServices);
     unloaded.removeAll(consul.services().keySet());
@@ -139,6 +143,14 @@ final class CopyPlan {
             tagged,
             name -> !name.matches("[lw]an_ipv[46]") || !field(tagged, name).equals(derived));
     return own.size() == 0 ? body : body.with("TaggedAddresses", own);
+  }
+
+  /** Machines without an agent often find the API as {@code consul.service.consul}. */
+  private void defineApi(InetSocketAddress api) {
+    String name = ConsulAgent.OWN_SERVICE;
+    JsonObject service =
+        JsonObject.builder().put("ID", name).put("Name", name).put("Port", api.getPort()).build();
+    define(name, JsonObject.EMPTY.with("service", service));
   }
 
   private void define(String id, JsonObject file) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 
 /**
@@ -51,6 +52,8 @@ final class KeyInventory {
               "\\d{19}|\\{.*\"(loop_wait|conn_url)\":.*",
               "Move Patroni to its backend etcd3 or zookeeper."));
 
+  private static final Pattern NOT_IN_URLS = Pattern.compile("\\\\|(^|/)\\.\\.(/|$)");
+
   private KeyInventory() {}
 
   /** Returns Consul's keys by name, and reports those that cannot move. */
@@ -69,10 +72,11 @@ final class KeyInventory {
                   found.computeIfAbsent(user, unused -> new ArrayList<>()).add(name);
                 }
               }
-              if (name.contains("\\")) {
+              if (NOT_IN_URLS.matcher(name).find()) {
                 findings.blocks(
                     "keys",
-                    name + " has a backslash, which serf-handler rejects in URLs",
+                    name
+                        + " has a backslash or the segment \"..\", which serf-handler rejects in URLs",
                     "Rename the key.");
               }
             });
@@ -101,7 +105,9 @@ final class KeyInventory {
     }
     Map<String, JsonValue> keys = new HashMap<>();
     for (String name : daemon.strings("/v1/kv/?keys")) {
-      keys.putAll(read(daemon, ApiClient.encode(name), pair -> {}));
+      if (!NOT_IN_URLS.matcher(name).find()) {
+        keys.putAll(read(daemon, ApiClient.encode(name), pair -> {}));
+      }
     }
     return keys;
   }

@@ -8,7 +8,6 @@ import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,29 +34,16 @@ record Listeners(ConsulAgent consul, Settings settings) {
         host.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : host, listen.getPort());
   }
 
-  /** Returns Consul's network addresses in these fields, those on loopback first. */
-  List<InetSocketAddress> ofConsul(String... fields) {
-    return Stream.of(fields)
-        .flatMap(field -> consul.addresses(field).stream())
-        .flatMap(text -> Stream.ofNullable(Addresses.parseWithPort(text)))
-        .sorted(Comparator.comparing(one -> !one.getAddress().isLoopbackAddress()))
-        .toList();
-  }
-
-  boolean hasRemoteClients() {
-    return !ofConsul("HTTPAddrs", "HTTPSAddrs").stream()
-        .allMatch(one -> one.getAddress().isLoopbackAddress());
-  }
-
   /** Returns the values of the listen settings after the switch. */
   Map<Setting<InetSocketAddress>, InetSocketAddress> chosen() {
     Map<Setting<InetSocketAddress>, InetSocketAddress> all = new LinkedHashMap<>();
     List<InetSocketAddress> api =
-        ofConsul(settings.get(SettingsTable.API_CERT_FILE).isEmpty() ? "HTTPAddrs" : "HTTPSAddrs");
+        consul.listeners(
+            settings.get(SettingsTable.API_CERT_FILE).isEmpty() ? "HTTPAddrs" : "HTTPSAddrs");
     if (!api.isEmpty()) {
       all.put(SettingsTable.API_LISTEN, apiAddress(api));
     }
-    List<InetSocketAddress> dns = ofConsul("DNSAddrs");
+    List<InetSocketAddress> dns = consul.listeners("DNSAddrs");
     if (!dns.isEmpty()) {
       all.put(SettingsTable.DNS_LISTEN, dns.get(0));
     }

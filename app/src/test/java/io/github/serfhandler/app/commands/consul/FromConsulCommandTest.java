@@ -257,6 +257,14 @@ class FromConsulCommandTest {
   }
 
   @Test
+  void aServerKeepsItsServiceOnlyIfOtherMachinesCanUseItsApi() {
+    consul.configure("{'ServerMode': true}");
+    assertThat(report(0)).contains("broken, old");
+    consul.configure("{'HTTPAddrs': ['tcp://0.0.0.0:8500']}");
+    assertThat(report(0)).contains("broken, consul, old");
+  }
+
+  @Test
   void listsOnlySettingsThatDifferFromTheirDefaults() {
     consul.configure(
         "{'DNSAllowStale': true, 'GRPCPort': -1, 'TLS': {'HTTPS': {'VerifyIncoming': false}}, 'HTTPResponseHeaders': {}}");

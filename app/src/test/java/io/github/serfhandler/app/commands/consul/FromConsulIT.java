@@ -223,7 +223,7 @@ class FromConsulIT {
                 .contains(
                     "keys: no difference (16 compared)",
                     "dns: no difference",
-                    "FailuresBeforeCritical is 1 in Consul"));
+                    "FailuresBeforeCritical defaults to 1 in Consul"));
 
     consul.configure("{'DNSOnlyPassing': true}");
     assertThat(run().status()).isZero();
