@@ -106,7 +106,7 @@ class ClientNetworksIT {
         "the problem",
         () ->
             assertThat(programs.run(network.inside(), "status", configOption()).out())
-                .contains("rejected a request from " + UNLISTED));
+                .contains("rejected a service change from " + UNLISTED));
 
     writeSettings("api.client_networks: [127.0.0.1]\napi.token: secret\n");
     daemon.signal("HUP");

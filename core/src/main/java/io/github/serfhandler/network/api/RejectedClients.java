@@ -50,7 +50,9 @@ public final class RejectedClients {
     String client = Addresses.text(rejection.client());
     Set<String> clients = reported.computeIfAbsent(isWarning, any -> new HashSet<>());
     if (clients.size() < MAX_CLIENTS && clients.add(client)) {
-      String summary = "the HTTP API rejected a request from " + client;
+      String summary =
+          "the HTTP API rejected a %s from %s"
+              .formatted(isWarning ? "service change" : "request", client);
       String message =
           summary + " to " + SafeText.quote(rejection.path()) + ": " + rejection.reason();
       log.log(

@@ -80,7 +80,7 @@ record Assessment(ConsulAgent consul, Settings settings, Findings findings) {
                 "/v1/session/list?stale",
                 one -> SafeText.quote(text(one, "Name")) + " on " + text(one, "Node")),
         consul.seesAll(),
-        "serf-handler has no sessions or locks. Keep Consul for these programs, or move them to etcd.");
+        "serf-handler has no sessions or locks. Keep Consul for these programs, or move them to another backend.");
     findings.step(
         "locks",
         "a program that holds a lock only briefly may have no session now",

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -38,7 +39,7 @@ final class CatalogComparison {
   private static final int MAX_SRV_RECORDS = 200;
 
   /** An instance; {@code host} is as registered, and {@code address} is where it leads. */
-  private record Instance(String host, String address, JsonObject service) {
+  private record Instance(String node, String host, String address, JsonObject service) {
     String endpoint() {
       return address + ":" + ConsulJson.at(service, "Port");
     }
@@ -107,15 +108,25 @@ final class CatalogComparison {
     List<String> states = items(entry, "Checks").stream().map(one -> text(one, "Status")).toList();
     String health =
         Stream.of("critical", "warning").filter(states::contains).findFirst().orElse("passing");
+    Optional<String> chosen =
+        known.stream()
+            .filter(
+                one -> one.node.equals(node) && text(one.service, "ID").equals(text(service, "ID")))
+            .map(Instance::address)
+            .findFirst();
     return new Instance(
+        node,
         host,
-        resolve(host, node, known),
+        resolve(host, node, chosen),
         ConsulJson.select(service, Set.of("ID", "Port", "Tags", "Meta", "Weights")::contains)
             .with("Health", JsonValue.of(health)));
   }
 
-  /** Of a host's addresses, prefers the one that serf-handler has chosen. */
-  private static String resolve(String host, String node, List<Instance> known) {
+  /**
+   * Prefers the address that the instance's node has chosen, which may be alone in knowing the
+   * name.
+   */
+  private static String resolve(String host, String node, Optional<String> chosen) {
     try {
       List<String> all =
           Stream.of(InetAddress.getAllByName(host))
@@ -125,13 +136,9 @@ final class CatalogComparison {
                           ? node
                           : Addresses.text(one))
               .toList();
-      return known.stream()
-          .map(Instance::address)
-          .filter(all::contains)
-          .findFirst()
-          .orElse(all.get(0));
+      return chosen.filter(all::contains).orElse(all.get(0));
     } catch (UnknownHostException e) {
-      return host;
+      return chosen.orElse(host);
     }
   }
 

@@ -83,6 +83,10 @@ public final class FromConsulCommand {
     ConsulEnvironment environment = new ConsulEnvironment(variables);
     ConsulAgent consul;
     try {
+      if (modes.contains(SWITCH)
+          && new PortSwitch(machine, findings).isDone(environment.client())) {
+        return print(invocation, findings, "This machine has already been switched.");
+      }
       consul = ConsulAgent.read(environment.client());
     } catch (IOException e) {
       findings.unknown("consul", FailedException.describe(e), remedy(e));

@@ -91,7 +91,10 @@ record Listeners(ConsulAgent consul, Settings settings) {
             (setting, address) ->
                 findings.ok(
                     "addresses",
-                    "the switch sets " + setting.key() + ": " + Addresses.text(address)));
+                    "with the current settings, the switch sets "
+                        + setting.key()
+                        + ": "
+                        + Addresses.text(address)));
     report(
         findings,
         "HTTP",

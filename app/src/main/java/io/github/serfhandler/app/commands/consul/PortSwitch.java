@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands.consul;
 
 import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
  *
  * <p>The daemon loads the final settings while Consul still runs, and then keeps trying to open the
  * ports. Invalid settings therefore never stop Consul, and the daemon takes over even if this
- * command is interrupted after Consul has ended. If it does not respond at the ports, Consul starts
+ * command is killed after Consul has ended. If it does not respond at the ports, Consul starts
  * again.
  */
 record PortSwitch(Machine machine, Findings findings) {
@@ -38,6 +39,12 @@ record PortSwitch(Machine machine, Findings findings) {
       ExecStop=
       Restart=no
       """;
+
+  /** Returns whether an earlier run has completed, given a client of Consul's address. */
+  boolean isDone(ApiClient api) throws IOException, InterruptedException {
+    return machine.read(DROP_IN).isPresent()
+        && ApiClient.isSerfHandler(api.object("/v1/agent/self"));
+  }
 
   /** Reports the units that cannot run while Consul is off. */
   void assess() throws InterruptedException {
@@ -73,6 +80,10 @@ record PortSwitch(Machine machine, Findings findings) {
         Stream.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)
             .flatMap(setting -> Stream.ofNullable(listeners.chosen().get(setting)))
             .toList();
+    // Ctrl-C or a closed terminal must not end this process halfway through a change or its
+    // reversal.
+    List<Runnable> signals =
+        Stream.of("INT", "TERM", "HUP").map(name -> StopSignal.intercept(name, () -> {})).toList();
     try {
       boolean unused =
           Transaction.run(
@@ -93,6 +104,8 @@ record PortSwitch(Machine machine, Findings findings) {
     } catch (FailedException e) {
       restartConsul(daemon);
       throw e;
+    } finally {
+      signals.forEach(Runnable::run);
     }
   }
 

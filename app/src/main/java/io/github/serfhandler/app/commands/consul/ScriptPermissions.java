@@ -40,7 +40,7 @@ record ScriptPermissions(ConsulAgent consul, Findings findings) {
             .filter(path -> FilePermissions.otherWriter(path).isPresent())
             .toList();
     if (!untrusted.isEmpty()) {
-      findings.required(
+      findings.blocks(
           "script-owners",
           "other users than root can change the check " + id,
           command(untrusted)

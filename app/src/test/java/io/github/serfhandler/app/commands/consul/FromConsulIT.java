@@ -231,6 +231,12 @@ class FromConsulIT {
     assertThat(run("--compare", "--accept=only-passing").assertDone().out())
         .containsPattern("--switch .*--accept=only-passing");
 
+    // Only the service's own node needs to resolve its host name.
+    consul.replace(
+        "/v1/internal/ui/nodes", "[\"v1\"],\"Address\":\"", "[\"v1\"],\"Address\":\"[no such name");
+    run("--compare", "--accept=only-passing").assertDone();
+    consul.load("plain");
+
     consul.dns.address = "192.0.2.9";
     RecordedConsul.edit(
         consul.definition, "tcp =", "timeout = \"90s\"\nfailures_before_critical = 5\ntcp =");
@@ -274,6 +280,7 @@ class FromConsulIT {
     assertThat(application()).hasToString("127.0.0.1:" + consul.port);
     assertThat(application().object(SERVICES).members()).containsKey("web");
     assertThat(dropIn).content().contains("ExecCondition=");
+    assertThat(run("--switch").assertDone().out()).contains("already been switched");
   }
 
   @Test
