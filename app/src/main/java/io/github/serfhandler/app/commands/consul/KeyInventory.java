@@ -106,7 +106,10 @@ final class KeyInventory {
     Map<String, JsonValue> keys = new HashMap<>();
     for (String name : daemon.strings("/v1/kv/?keys")) {
       if (!NOT_IN_URLS.matcher(name).find()) {
-        keys.putAll(read(daemon, ApiClient.encode(name), pair -> {}));
+        // As in Consul, a name such as a//b is redirected, and can be read only with its folder.
+        String path = name.replaceFirst("(?<=^|/)(/|\\.(/|$)).*", "");
+        String selection = ApiClient.encode(path) + (path.equals(name) ? "" : "?recurse");
+        keys.putAll(read(daemon, selection, pair -> {}));
       }
     }
     return keys;

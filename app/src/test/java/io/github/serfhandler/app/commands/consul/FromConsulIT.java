@@ -214,6 +214,8 @@ class FromConsulIT {
     for (int i = 0; i < 16; i++) {
       keys.put("large/a b?%;é/" + i, "x".repeat(450_000).getBytes(UTF_8));
     }
+    List.of("a//b", "a/./b", "folder/", " q#y ", "a/.lock")
+        .forEach(name -> keys.put(name, new byte[0]));
     Path export = Files.writeString(root.resolve("kv.json"), consul.store(keys));
     Run.of("config", "import", export.toString(), "--config=" + settings).assertDone();
     Waiting.until(
@@ -221,7 +223,7 @@ class FromConsulIT {
         () ->
             assertThat(run("--compare").assertDone().out())
                 .contains(
-                    "keys: no difference (16 compared)",
+                    "keys: no difference (21 compared)",
                     "dns: no difference",
                     "FailuresBeforeCritical defaults to 1 in Consul"));
 
