@@ -9,7 +9,7 @@ export INTEGRATION_TESTS=true
 
 # Some tests send SIGINT and SIGHUP, so this function restores both: background jobs ignore the first, and nohup
 # ignores the second. To keep a run alive after its terminal closes, start it with setsid.
-run_maven() { env --default-signal=INT,HUP mvn -B -ntp -Dstyle.color=never "$@"; }
+run_maven() { env --default-signal=INT,HUP nice -n "${niceness:-0}" mvn -B -ntp -Dstyle.color=never "$@"; }
 
 # test_forks N: prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise N per core.
 # A class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.
