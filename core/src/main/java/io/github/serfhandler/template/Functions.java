@@ -150,18 +150,12 @@ final class Functions extends AbstractExtension {
   @Override
   public Map<String, Filter> getFilters() {
     return Map.of(
-        "json",
-        new LambdaFunction(this::json),
-        "shell",
-        new LambdaFunction(this::shell),
-        "merge",
-        new Merge(),
-        "join",
-        new LimitedJoin(),
-        "replace",
-        new LambdaFunction(Functions::replace, "replace_pairs"),
-        "split",
-        new LambdaFunction(this::split, "delimiter"));
+        "json", new LambdaFunction(this::json),
+        "shell", new LambdaFunction(this::shell),
+        "merge", new Merge(),
+        "join", new LimitedJoin(),
+        "replace", new LambdaFunction(Functions::replace, "replace_pairs"),
+        "split", new LambdaFunction(this::split, "delimiter"));
   }
 
   /**

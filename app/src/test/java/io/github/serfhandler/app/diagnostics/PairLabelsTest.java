@@ -1,5 +1,7 @@
 package io.github.serfhandler.app.diagnostics;
 
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.json.JsonValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
@@ -45,6 +47,14 @@ class PairLabelsTest {
     assertThat(shown.reason()).isEqualTo("db, KV key \"mail/$WORKERS\"");
     assertThat(shown.remedy()).isEqualTo("restore " + KEY);
     assertThat(shown.about()).isEqualTo(KEY.toString());
+  }
+
+  @Test
+  void namesThePairOfARollingUpdate() {
+    JsonValue progress = JsonValue.parse("[\"%s\", 2, 1, 3, \"web1\", false]".formatted(KEY));
+
+    assertThat(labels.apply(RolloutProgress.parse(progress).toString()))
+        .startsWith("rolling update of KV key \"mail/$WORKERS\" to version 2");
   }
 
   @Test

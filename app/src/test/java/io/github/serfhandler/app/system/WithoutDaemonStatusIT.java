@@ -98,6 +98,13 @@ class WithoutDaemonStatusIT {
             .start(command("agent", b, "--api-listen=127.0.0.1:" + port))
             .awaitErr("updated services.json");
     URI dashboard = URI.create("http://127.0.0.1:" + port + "/ui/data/overview");
+    // Until then, status would not wait for a, and its queries would pile up ahead of the probe.
+    Waiting.until(
+        "b to find out that a responds",
+        () ->
+            assertThat(temp.resolve("b/.serf-handler/nodes.json"))
+                .content()
+                .contains("without_records"));
 
     a.event("deploy", "bad");
     a.event("other", "");

@@ -359,6 +359,8 @@ class FromConsulIT {
     assertThat(run("--compare").out())
         .contains("Consul uses other", "has a backslash", "config.signing_key_file")
         .doesNotContain("but run in");
+    consul.replace("/v1/kv/", "win\\\\path", "a/../b");
+    assertThat(run("--compare").out()).contains("a/../b has a backslash or the segment");
 
     RecordedConsul.edit(settings, application().toString(), "127.0.0.1:" + consul.port);
     run("--write").assertFailed(1, "already has Consul's port");
