@@ -34,6 +34,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  * Runs the packaged program with the flags of the launcher {@code ./serf-handler}. All processes
  * end with the test, or with the class if the field is static. When a test fails, their output is
  * added to its error. Any thread may start a program.
+ *
+ * <p>A test fails if a daemon has missed an event, which only its safety net repaired (ADR 3).
  */
 public final class Programs
     implements BeforeAllCallback,
@@ -62,7 +64,6 @@ public final class Programs
   private final List<PackagedProgram> started = new ArrayList<>();
   private @Nullable Path folder;
   private boolean forClass;
-  private boolean forbidsRepairs;
 
   /**
    * Returns the temporary folder. It is created lazily because JUnit also instantiates this
@@ -280,18 +281,11 @@ public final class Programs
 
   @Override
   public void afterEach(ExtensionContext context) {
-    List<String> repairs = forbidsRepairs ? repairs() : List.of();
+    List<String> repairs = repairs();
     if (!forClass) {
       close();
     }
     assertThat(repairs).as("changes that only the periodic comparison found").isEmpty();
-  }
-
-  /** Returns an extension that fails a test if a daemon has missed an event (ADR 3). */
-  public static Programs withoutRepairs() {
-    Programs programs = new Programs();
-    programs.forbidsRepairs = true;
-    return programs;
   }
 
   private synchronized List<String> repairs() {

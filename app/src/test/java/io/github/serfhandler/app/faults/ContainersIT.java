@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 class ContainersIT {
-  @RegisterExtension static final Programs programs = Programs.withoutRepairs();
+  @RegisterExtension static final Programs programs = new Programs();
   @RegisterExtension static final ContainerCluster cluster = new ContainerCluster();
   @TempDir static Path temp;
 

@@ -35,7 +35,7 @@ class RoutineWorkIT {
    */
   private static final String PATIENT = "--timeout=5m";
 
-  @RegisterExtension static final Programs PROGRAMS = Programs.withoutRepairs();
+  @RegisterExtension static final Programs PROGRAMS = new Programs();
 
   @TempDir static Path temp;
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class MembershipIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
-  @RegisterExtension final Programs programs = Programs.withoutRepairs();
+  @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
   private final Keyring original = Keyring.generate();

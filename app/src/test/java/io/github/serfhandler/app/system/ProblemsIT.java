@@ -50,14 +50,14 @@ class ProblemsIT {
   private static final SigningKey.Pair KEY = SigningKey.generate("ops");
 
   @RegisterExtension static final SerfCluster serf = SerfCluster.create();
-  @RegisterExtension static final Programs sharedPrograms = Programs.withoutRepairs();
+  @RegisterExtension static final Programs sharedPrograms = new Programs();
   @TempDir static Path shared;
 
   private static SerfNode healthy;
   private static SerfNode faulty;
   private static Path signingKey;
 
-  @RegisterExtension final Programs programs = Programs.withoutRepairs();
+  @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
   private final int api = FreePort.find();

@@ -88,7 +88,7 @@ class RollingConfigIT {
       """;
 
   @RegisterExtension static final SerfCluster serf = SerfCluster.create();
-  @RegisterExtension static final Programs programs = Programs.withoutRepairs();
+  @RegisterExtension static final Programs programs = new Programs();
   @TempDir static Path folder;
 
   private static final int PORT = FreePort.find();
