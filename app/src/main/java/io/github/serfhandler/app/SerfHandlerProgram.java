@@ -1,9 +1,7 @@
 package io.github.serfhandler.app;
 
-import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.commands.Commands;
-import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -43,19 +41,10 @@ public final class SerfHandlerProgram {
         answersQuery(args, environment)
             ? new PrintStream(OutputStream.nullOutputStream())
             : StandardStreams.err();
-    int status = cli(List.of(providers), err).run(args);
+    int status = Commands.cli(List.of(providers), err).run(args);
     // After a signal, System.exit would deadlock with the shutdown hook, which waits for this
     // thread.
     Runtime.getRuntime().halt(status);
-  }
-
-  static Cli cli(List<HandlerProvider> providers, PrintStream err) {
-    return new Cli(
-        new Commands(providers),
-        System.getenv(),
-        StandardStreams.out(),
-        err,
-        SettingsLoader.DEFAULT_FILE);
   }
 
   /**

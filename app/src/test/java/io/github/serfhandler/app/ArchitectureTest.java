@@ -32,7 +32,7 @@ import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.haproxy.HaproxyUpdater;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
-import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.schedule.DiskAccess;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -68,7 +68,7 @@ class ArchitectureTest {
       layeredArchitecture()
           .consideringOnlyDependenciesInLayers()
           .layer("foundation")
-          .definedBy(packages("client", "util", "json", "problem", "exec"))
+          .definedBy(packages("client", "util", "schedule", "http", "json", "problem", "exec"))
           .layer("model")
           .definedBy(packages("catalog", "render", "files", "gossip", "memberlist"))
           .layer("subsystems")
@@ -81,6 +81,8 @@ class ArchitectureTest {
                   "source",
                   "service",
                   "cluster",
+                  "rollout",
+                  "run",
                   "membership",
                   "docker",
                   "traefik",
@@ -282,7 +284,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_ENTRY_POINTS_USE_COMMANDS =
       noClasses()
           .that()
-          .resideOutsideOfPackages(ROOT + "app", ROOT + "app.commands..")
+          .resideOutsideOfPackages(ROOT + "app", ROOT + "app.training", ROOT + "app.commands..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "app.commands..");
@@ -354,7 +356,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_HTTP_SERVER_USES_ITS_LIBRARY =
       noClasses()
           .that()
-          .resideOutsideOfPackage(ROOT + "util.http..")
+          .resideOutsideOfPackage(ROOT + "http..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.eclipse.jetty..");

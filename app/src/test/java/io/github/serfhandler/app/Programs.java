@@ -2,11 +2,11 @@ package io.github.serfhandler.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
-import io.github.serfhandler.util.DiskAccess;
-import io.github.serfhandler.util.Reactions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;

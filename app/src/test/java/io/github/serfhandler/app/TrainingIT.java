@@ -215,7 +215,7 @@ class TrainingIT {
           #!/bin/sh
           for last; do :; done
           case "$*" in *TrainingRun*) ;; *) exit ;; esac
-          '%1$s' -Xlog:class+load:file='%2$s'/"$last" -cp '%3$s' io.github.serfhandler.app.TrainingRun "$last"
+          '%1$s' -Xlog:class+load:file='%2$s'/"$last" -cp '%3$s' io.github.serfhandler.app.training.TrainingRun "$last"
           echo $? > '%2$s'/"$last".status
           """
               .formatted(java.get(0), folder, jar));

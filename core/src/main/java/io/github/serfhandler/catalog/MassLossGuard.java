@@ -5,7 +5,7 @@ import io.github.serfhandler.catalog.GuardState.Join;
 import io.github.serfhandler.catalog.GuardState.Loss;
 import io.github.serfhandler.catalog.GuardState.Wave;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;

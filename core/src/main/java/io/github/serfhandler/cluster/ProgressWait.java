@@ -3,7 +3,7 @@ package io.github.serfhandler.cluster;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;

@@ -7,7 +7,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.render.RenderException;
-import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -2,7 +2,7 @@ package io.github.serfhandler.discovery;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.Trigger;
+import io.github.serfhandler.schedule.Trigger;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -7,7 +7,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.files;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.Names;
 import java.io.File;
 import java.lang.System.Logger.Level;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.files;
 
-import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.schedule.DiskAccess;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;

@@ -3,9 +3,9 @@ package io.github.serfhandler.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.util.FileFingerprint;
-import io.github.serfhandler.util.Reactions;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
 import java.lang.System.Logger;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.util.Content;
-import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.nio.ByteBuffer;

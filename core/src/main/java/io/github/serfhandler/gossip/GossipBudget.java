@@ -6,7 +6,7 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.schedule.Tracked;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;

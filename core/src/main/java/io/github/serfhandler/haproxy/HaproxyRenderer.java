@@ -11,7 +11,7 @@ import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.render.RetainedSections;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.Utf8Buffer;

@@ -3,8 +3,8 @@ package io.github.serfhandler.haproxy;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.github.serfhandler.exec.Program;
-import io.github.serfhandler.util.DiskAccess;
-import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.File;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.schedule.DiskAccess;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -6,7 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.schedule.FileEvents;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.sync.PeerPortTag;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 

@@ -1,8 +1,8 @@
 package io.github.serfhandler.membership;
 
 import io.github.serfhandler.memberlist.SerfPing;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.ConnectProbe;
-import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

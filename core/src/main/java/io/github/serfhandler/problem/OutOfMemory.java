@@ -1,7 +1,7 @@
 package io.github.serfhandler.problem;
 
-import io.github.serfhandler.util.Trigger;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.Trigger;
+import io.github.serfhandler.schedule.WorkerThread;
 import org.jspecify.annotations.Nullable;
 
 /**

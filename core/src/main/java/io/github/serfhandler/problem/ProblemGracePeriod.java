@@ -1,7 +1,7 @@
 package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

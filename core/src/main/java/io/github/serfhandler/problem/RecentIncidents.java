@@ -2,7 +2,7 @@ package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem.Severity;
-import io.github.serfhandler.util.Trigger;
+import io.github.serfhandler.schedule.Trigger;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

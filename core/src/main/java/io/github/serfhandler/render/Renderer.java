@@ -86,7 +86,7 @@ public interface Renderer {
 
   /**
    * Returns whether additional input, such as a template, has changed since it was read. If it has
-   * not, the input is tracked with {@link io.github.serfhandler.util.FileEvents}. Thread-safe.
+   * not, the input is tracked with {@link io.github.serfhandler.schedule.FileEvents}. Thread-safe.
    */
   default boolean isStale() {
     return false;

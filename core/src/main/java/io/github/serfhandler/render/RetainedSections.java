@@ -1,7 +1,7 @@
 package io.github.serfhandler.render;
 
 import io.github.serfhandler.catalog.Instance;
-import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.schedule.DiskAccess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.template;
 
-import io.github.serfhandler.util.FileEvents;
+import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.advice.ForeignFile;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.PublishedConfig;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
-import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.github.serfhandler.util;
 
+import io.github.serfhandler.schedule.DiskAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -1,4 +1,4 @@
-/** Small utilities that several packages use: backoff, threads, files, addresses and text. */
+/** Small utilities that several packages use: files, addresses and text. */
 @NullMarked
 package io.github.serfhandler.util;
 

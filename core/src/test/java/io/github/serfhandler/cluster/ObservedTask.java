@@ -1,7 +1,7 @@
 package io.github.serfhandler.cluster;
 
-import io.github.serfhandler.util.Reactions;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.github.serfhandler.config.ConfigIndex.Change;
 import io.github.serfhandler.config.ConfigIndex.Refreshed;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testing.RecordingLog;
-import io.github.serfhandler.util.Reactions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

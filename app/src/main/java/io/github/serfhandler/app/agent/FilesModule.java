@@ -7,12 +7,12 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.config.supervisor.SupervisedPrograms;
 import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.run.SupervisedPrograms;
 import java.util.List;
 
 /** Renders, checks and reloads the managed files, and runs the commands of rules. */

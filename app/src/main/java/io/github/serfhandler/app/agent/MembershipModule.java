@@ -19,7 +19,7 @@ import io.github.serfhandler.membership.LeftoverTags;
 import io.github.serfhandler.membership.NamesakeFinder;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.Rejoiner;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.config.Purges;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 
 /** Completes pending erasures after each start and reload, and retries those that have failed. */

@@ -2,15 +2,15 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
-import io.github.serfhandler.cluster.rollout.NodeEffects;
-import io.github.serfhandler.cluster.rollout.NodeRollouts;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
-import io.github.serfhandler.config.supervisor.SupervisedPrograms;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.history.Change;
+import io.github.serfhandler.rollout.NodeEffects;
+import io.github.serfhandler.rollout.NodeRollouts;
+import io.github.serfhandler.run.SupervisedPrograms;
 import java.time.Clock;
 import java.util.List;
 import java.util.function.Predicate;

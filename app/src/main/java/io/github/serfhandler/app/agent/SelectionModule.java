@@ -14,7 +14,7 @@ import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.ReachabilityFile;
 import io.github.serfhandler.discovery.ZoneProblems;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.schedule.Tracked;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.agent;
 
-import io.github.serfhandler.cluster.rollout.Rollout;
+import io.github.serfhandler.rollout.Rollout;
 import java.time.Duration;
 
 /**

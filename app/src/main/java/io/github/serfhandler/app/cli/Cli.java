@@ -16,7 +16,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.OutOfMemory;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.IOException;
 import java.io.InputStream;

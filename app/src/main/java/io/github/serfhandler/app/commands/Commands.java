@@ -1,10 +1,12 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.Command.WrongSettings;
 import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.CatalogCommands;
 import io.github.serfhandler.app.commands.cluster.ClusterStatusCommand;
@@ -25,9 +27,11 @@ import io.github.serfhandler.app.commands.setup.LeaveCommand;
 import io.github.serfhandler.app.commands.setup.PrepareSerfCommand;
 import io.github.serfhandler.app.commands.setup.RemoveCommand;
 import io.github.serfhandler.app.commands.setup.RotateKeysCommand;
+import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -126,6 +130,16 @@ public final class Commands implements CommandTable {
     this.providers = List.copyOf(providers);
     // Tests set this property, because other tests run development clusters at the same time.
     this.mentionsDevClusters = !Boolean.getBoolean("serf-handler.ignore-dev-clusters");
+  }
+
+  /** Returns the command line of this process, which reports errors to {@code err}. */
+  public static Cli cli(List<HandlerProvider> providers, PrintStream err) {
+    return new Cli(
+        new Commands(providers),
+        System.getenv(),
+        StandardStreams.out(),
+        err,
+        SettingsLoader.DEFAULT_FILE);
   }
 
   @Override

@@ -26,7 +26,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.github.serfhandler.app.log;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger.Level;

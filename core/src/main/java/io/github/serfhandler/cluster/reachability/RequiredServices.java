@@ -7,7 +7,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.util.Tracked;
+import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.Collection;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.github.serfhandler.cluster.reachability;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -10,7 +10,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.files.managed;
 
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.util.FileFingerprint;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,9 +1,9 @@
 package io.github.serfhandler.network.api;
 
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.LongPolls;
+import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.service.definition.RegistrationBody;
-import io.github.serfhandler.util.http.HttpException;
-import io.github.serfhandler.util.http.LongPolls;
-import io.github.serfhandler.util.http.ServerRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;

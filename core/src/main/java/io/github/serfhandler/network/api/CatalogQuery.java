@@ -1,12 +1,12 @@
 package io.github.serfhandler.network.api;
 
 import io.github.serfhandler.catalog.Listing.Check;
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.network.api.CatalogData.AnswerKey;
 import io.github.serfhandler.network.api.Datacenter.CheckEntry;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
-import io.github.serfhandler.util.http.HttpException;
-import io.github.serfhandler.util.http.ServerRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

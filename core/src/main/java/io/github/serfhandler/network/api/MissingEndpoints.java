@@ -2,10 +2,10 @@ package io.github.serfhandler.network.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.util.http.HttpException;
-import io.github.serfhandler.util.http.HttpServer;
-import io.github.serfhandler.util.http.ServerRequest;
-import io.github.serfhandler.util.http.ServerResponse;
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.http.ServerRequest;
+import io.github.serfhandler.http.ServerResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.github.serfhandler.network.api;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.http.AccessPolicy.Rejection;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.http.AccessPolicy.Rejection;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;

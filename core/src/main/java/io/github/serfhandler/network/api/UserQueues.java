@@ -1,8 +1,8 @@
 package io.github.serfhandler.network.api;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.Owner;
-import io.github.serfhandler.util.WorkerThread;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package io.github.serfhandler.network.metrics;
 
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.render.PrometheusRenderer;
 import io.github.serfhandler.util.Utf8Buffer;
-import io.github.serfhandler.util.http.HttpException;
-import io.github.serfhandler.util.http.HttpServer;
-import io.github.serfhandler.util.http.ServerResponse;
 
 /** The routes for monitoring: metrics, targets for Prometheus, and health. Stateless. */
 public final class MonitoringRoutes {

@@ -1,9 +1,9 @@
 package io.github.serfhandler.network.ui;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Utf8Buffer;
-import io.github.serfhandler.util.http.ServerResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.github.serfhandler.network.ui;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.ServerRequest;
+import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.util.Sha256;
-import io.github.serfhandler.util.http.HttpException;
-import io.github.serfhandler.util.http.ServerRequest;
-import io.github.serfhandler.util.http.ServerResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

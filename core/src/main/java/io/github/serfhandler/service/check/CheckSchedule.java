@@ -1,6 +1,6 @@
 package io.github.serfhandler.service.check;
 
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.github.serfhandler.service.check;
 
-import io.github.serfhandler.util.http.AnyCertificate;
+import io.github.serfhandler.http.AnyCertificate;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;

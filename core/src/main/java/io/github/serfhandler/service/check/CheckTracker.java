@@ -1,11 +1,11 @@
 package io.github.serfhandler.service.check;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckSchedule.Pace;
 import io.github.serfhandler.service.check.FailureTolerance.Reason;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
-import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.service.check;
 
-import io.github.serfhandler.util.Backoff;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 
 /**

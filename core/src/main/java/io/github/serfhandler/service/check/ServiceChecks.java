@@ -1,6 +1,6 @@
 package io.github.serfhandler.service.check;
 
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.Owner;
@@ -10,7 +11,6 @@ import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.service.tags.ManagedTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
-import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -12,7 +13,6 @@ import io.github.serfhandler.service.check.ServiceChecks;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
-import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
 import java.time.Duration;

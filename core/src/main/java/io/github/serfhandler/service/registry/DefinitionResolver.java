@@ -1,9 +1,9 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.schedule.Tracked;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.Tracked;
-import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.Probe;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
-import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;

@@ -2,7 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.util.Trigger;
+import io.github.serfhandler.schedule.Trigger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;

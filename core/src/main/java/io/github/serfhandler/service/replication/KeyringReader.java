@@ -1,9 +1,9 @@
 package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.util.Reactions;
-import io.github.serfhandler.util.Trigger;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Trigger;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.github.serfhandler.service.replication;
 
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

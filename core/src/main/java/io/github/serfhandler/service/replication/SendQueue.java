@@ -3,7 +3,7 @@ package io.github.serfhandler.service.replication;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.memberlist.SerfMessage;
-import io.github.serfhandler.util.Trigger;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.Trigger;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;

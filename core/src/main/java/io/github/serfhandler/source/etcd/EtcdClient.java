@@ -1,12 +1,12 @@
 package io.github.serfhandler.source.etcd;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.source.etcd.EtcdException.Kind;
 import io.github.serfhandler.util.FileFingerprint;
-import io.github.serfhandler.util.http.TlsFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.github.serfhandler.source.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

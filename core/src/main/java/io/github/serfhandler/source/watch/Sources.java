@@ -1,6 +1,5 @@
 package io.github.serfhandler.source.watch;
 
-import io.github.serfhandler.cluster.rollout.RolloutQueue;
 import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.publish.Broadcaster;
@@ -13,13 +12,14 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.rollout.RolloutQueue;
+import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Tracked;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.util.MetricSink;
-import io.github.serfhandler.util.Reactions;
-import io.github.serfhandler.util.Tracked;
-import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -15,7 +15,7 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

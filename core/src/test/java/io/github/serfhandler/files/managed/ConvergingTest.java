@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.TextRenderer;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.TextRenderer;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.LocalServices;
-import io.github.serfhandler.util.http.HttpException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Clock;

@@ -2,10 +2,10 @@ package io.github.serfhandler.network.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.http.LongPolls;
+import io.github.serfhandler.http.Sender;
+import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.network.api.IndexedData.IndexedPart;
-import io.github.serfhandler.util.http.LongPolls;
-import io.github.serfhandler.util.http.Sender;
-import io.github.serfhandler.util.http.ServerRequest;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.github.serfhandler.network.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.http.AccessPolicy.Rejection;
 import io.github.serfhandler.testing.RecordingLog;
-import io.github.serfhandler.util.http.AccessPolicy.Rejection;
 import java.io.IOException;
 import java.net.InetAddress;
 import org.junit.jupiter.api.Test;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.http.TlsFiles;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.RawServer;
 import io.github.serfhandler.testkit.Certificates;
-import io.github.serfhandler.util.WorkerThread;
-import io.github.serfhandler.util.http.TlsFiles;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

@@ -3,7 +3,9 @@ package io.github.serfhandler.service.registry;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckRunner;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -11,8 +13,6 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.testkit.Certificates;
-import io.github.serfhandler.util.WorkerThread;
-import io.github.serfhandler.util.http.TlsFiles;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.KeyringFile;
-import io.github.serfhandler.util.Reactions;
+import io.github.serfhandler.schedule.Reactions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.testkit.EtcdNode;
 import io.github.serfhandler.testkit.EtcdOptions;
-import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.Charset;

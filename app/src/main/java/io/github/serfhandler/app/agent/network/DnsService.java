@@ -9,7 +9,7 @@ import io.github.serfhandler.network.dns.DnsServer;
 import io.github.serfhandler.network.dns.DnsSettings;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;

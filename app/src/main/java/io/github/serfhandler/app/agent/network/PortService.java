@@ -4,7 +4,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.util.List;
 
 /** The HTTP API or DNS server, as {@link NetworkServices} runs it. Methods must not block. */

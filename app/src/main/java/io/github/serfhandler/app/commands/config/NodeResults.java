@@ -22,7 +22,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.ResponseToken;
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

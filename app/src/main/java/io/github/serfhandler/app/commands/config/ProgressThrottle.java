@@ -3,7 +3,7 @@ package io.github.serfhandler.app.commands.config;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
-import io.github.serfhandler.cluster.rollout.Rollout.Wait;
+import io.github.serfhandler.rollout.Rollout.Wait;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

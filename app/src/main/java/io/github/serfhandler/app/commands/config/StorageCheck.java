@@ -10,7 +10,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.Collection;

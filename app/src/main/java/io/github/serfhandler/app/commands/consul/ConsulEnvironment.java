@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.SmallFile;
+import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.TimedExchange;
-import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

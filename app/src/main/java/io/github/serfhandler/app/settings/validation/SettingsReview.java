@@ -9,7 +9,7 @@ import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.validation.SchemaException;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.util.http.TlsFiles;
+import io.github.serfhandler.http.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.catalog.NameRules;
-import io.github.serfhandler.cluster.rollout.BatchQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
@@ -17,6 +16,7 @@ import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.rollout.BatchQuery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.cluster.rollout.Rollout.Wait;
+import io.github.serfhandler.rollout.Rollout.Wait;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

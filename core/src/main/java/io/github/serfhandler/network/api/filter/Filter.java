@@ -1,10 +1,10 @@
 package io.github.serfhandler.network.api.filter;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.network.api.filter.FilterFields.Comparison;
 import io.github.serfhandler.network.api.filter.FilterFields.Operator;
-import io.github.serfhandler.util.http.HttpException;
-import io.github.serfhandler.util.http.ServerRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.network.api.filter;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.http.HttpException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;

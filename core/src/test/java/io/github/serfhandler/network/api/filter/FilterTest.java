@@ -3,7 +3,7 @@ package io.github.serfhandler.network.api.filter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.http.HttpException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;

@@ -1,0 +1,181 @@
+package io.github.serfhandler.http;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.ConnectException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.eclipse.jetty.io.ByteBufferPool;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Jetty connector for a Unix socket to which every local user can connect.
+ *
+ * <p>A stale socket left by a crashed process is replaced. The socket of a running process, or any
+ * other kind of file at the path, is not. On close, the socket file is removed unless another
+ * process has replaced it.
+ */
+final class SocketConnector extends ServerConnector {
+  private static final int TYPE = 0170000;
+  private static final int SOCKET = 0140000;
+
+  private final Path path;
+  private final SocketUsers users;
+  private volatile @Nullable ServerSocketChannel listening;
+  private @Nullable Object file;
+
+  SocketConnector(
+      Server server,
+      ByteBufferPool buffers,
+      ConnectionFactory protocol,
+      Path path,
+      SocketUsers users) {
+    super(server, null, null, buffers, 1, 1, protocol);
+    this.path = path;
+    this.users = users;
+  }
+
+  @Override
+  public void open() throws IOException {
+    if (isOpen()) {
+      return;
+    }
+    createFolder();
+    removeStaleSocket();
+    ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    try {
+      channel.bind(UnixDomainSocketAddress.of(path), getAcceptQueueSize());
+      Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-rw-rw-"));
+      file = file();
+      listening = channel;
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  private void createFolder() throws IOException {
+    Path folder = path.toAbsolutePath().getParent();
+    if (folder != null && !Files.isDirectory(folder)) {
+      try {
+        Files.createDirectory(folder);
+      } catch (IOException e) {
+        throw new IOException(
+            "cannot create " + folder + "; create it for the user of serf-handler", e);
+      }
+    }
+  }
+
+  /** Removes a stale socket that a previous process has left behind. */
+  private void removeStaleSocket() throws IOException {
+    try {
+      int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+      if ((mode & TYPE) != SOCKET) {
+        throw new IOException("the path exists and is not a socket");
+      }
+    } catch (NoSuchFileException e) {
+      return;
+    }
+    if (isInUse()) {
+      throw new BindException("another process is listening there");
+    }
+    Files.deleteIfExists(path);
+  }
+
+  private boolean isInUse() throws IOException {
+    try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+      channel.configureBlocking(false); // Do not block, because the other process may be suspended.
+      boolean unused = channel.connect(UnixDomainSocketAddress.of(path));
+      return true;
+    } catch (ConnectException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the identity of the socket file, which distinguishes it from a replacement with the
+   * same name.
+   */
+  private Object file() throws IOException {
+    return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+        .fileKey();
+  }
+
+  @Override
+  public boolean isOpen() {
+    ServerSocketChannel channel = listening;
+    return channel != null && channel.isOpen();
+  }
+
+  @Override
+  public void accept(int acceptor) throws IOException {
+    ServerSocketChannel channel = listening;
+    if (channel != null && channel.isOpen()) {
+      SocketChannel accepted = channel.accept();
+      accepted.configureBlocking(false);
+      getSelectorManager().accept(accepted);
+    }
+  }
+
+  @Override
+  public void close() {
+    ServerSocketChannel channel = listening;
+    listening = null;
+    if (channel != null) {
+      try {
+        if (file().equals(file)) {
+          Files.delete(path);
+        }
+      } catch (IOException e) {
+        // Another process has already removed the file.
+      }
+      IO.close(channel);
+    }
+  }
+
+  @Override
+  protected SocketChannelEndPoint newEndPoint(
+      SocketChannel channel, ManagedSelector selector, SelectionKey key) {
+    SocketChannelEndPoint connection = new Connection(channel, selector, key, getScheduler());
+    connection.setIdleTimeout(getIdleTimeout());
+    return connection;
+  }
+
+  /** A connection that can identify its peer's user. */
+  final class Connection extends SocketChannelEndPoint {
+    private volatile @Nullable Sender sender;
+
+    private Connection(
+        SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
+      super(channel, selector, key, scheduler);
+    }
+
+    /**
+     * Returns the identity of the peer, which is determined at the first request and then cached.
+     */
+    Sender sender() {
+      Sender known = sender;
+      if (known == null) {
+        known = users.sender(getChannel());
+        sender = known;
+      }
+      return known;
+    }
+  }
+}

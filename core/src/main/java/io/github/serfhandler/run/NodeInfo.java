@@ -1,0 +1,102 @@
+package io.github.serfhandler.run;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.TimeSlot;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The information about this node that the daemon provides to the {@code run} command, in the file
+ * {@value #FILE}. Immutable.
+ *
+ * @param slots this node's time slot for each product, in millionths of a {@code spread}
+ * @param rollingKeys the keys that currently have a rolling update in progress
+ * @param localServices the services that this node runs, as {@code PRODUCT/SERVICE}
+ * @param isPaused whether the daemon is writing keys that change together
+ */
+record NodeInfo(
+    Map<String, Long> slots, Set<String> rollingKeys, Set<String> localServices, boolean isPaused) {
+  static final String FILE = "run.json";
+
+  private static final long SLOT_SCALE = 1_000_000;
+
+  static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys, boolean isPaused) {
+    Map<String, Long> slots = new TreeMap<>();
+    for (String product : snapshot.subscription().products()) {
+      slots.put(
+          product, TimeSlot.of(Duration.ofNanos(SLOT_SCALE), snapshot, Set.of(product)).toNanos());
+    }
+    Set<String> localServices = new TreeSet<>();
+    snapshot
+        .node(snapshot.self())
+        .ifPresent(
+            node ->
+                node.services()
+                    .forEach(one -> localServices.add(one.product() + "/" + one.service())));
+    return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices, isPaused);
+  }
+
+  /**
+   * Returns this node's delay within a spread; empty if the node does not subscribe to the product.
+   */
+  Optional<Duration> slot(String product, Duration spread) {
+    return Optional.ofNullable(slots.get(product))
+        .map(part -> spread.multipliedBy(part).dividedBy(SLOT_SCALE));
+  }
+
+  String text() {
+    JsonObject.Builder parts = JsonObject.builder();
+    slots.forEach(parts::put);
+    return JsonObject.builder()
+            .put("slots", parts.build())
+            .put("turns", JsonArray.ofTexts(List.copyOf(rollingKeys)))
+            .put("own", JsonArray.ofTexts(List.copyOf(localServices)))
+            .put("paused", isPaused)
+            .build()
+            .indented()
+        + "\n";
+  }
+
+  /** Reads the file; empty if it is missing or invalid. */
+  static Optional<NodeInfo> read(FileStore store, Path confDir) {
+    try {
+      return store
+          .read(confDir.resolve(StateFile.FOLDER).resolve(FILE), 1 << 20)
+          .map(JsonValue::parse)
+          .map(NodeInfo::parse);
+    } catch (StoreException | JsonException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static NodeInfo parse(JsonValue json) {
+    Map<String, Long> slots = new TreeMap<>();
+    json.required("slots")
+        .asObject()
+        .members()
+        .forEach((product, part) -> slots.put(product, part.asLong()));
+    return new NodeInfo(
+        slots,
+        texts(json.required("turns")),
+        texts(json.required("own")),
+        json.member("paused").map(JsonValue::asBoolean).orElse(false));
+  }
+
+  private static Set<String> texts(JsonValue array) {
+    return array.asArray().elements().stream().map(JsonValue::asText).collect(Collectors.toSet());
+  }
+}

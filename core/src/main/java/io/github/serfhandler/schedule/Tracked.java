@@ -1,0 +1,32 @@
+package io.github.serfhandler.schedule;
+
+import java.util.Objects;
+
+/** A volatile, immutable value whose changes schedule the {@link Reactions} that read it. */
+public final class Tracked<T> {
+  private final Trigger changes = new Trigger();
+  private volatile T value;
+
+  public Tracked(T initial) {
+    value = initial;
+  }
+
+  /** Returns the value, and makes it an input of the current task, if there is one. */
+  public T get() {
+    changes.track();
+    return value;
+  }
+
+  /** Replaces the value. An equal value schedules nothing. */
+  public void set(T next) {
+    T before;
+    synchronized (this) {
+      before = value;
+      value = next;
+    }
+    if (!Objects.equals(before, next)) {
+      Reactions.resultChanged();
+      changes.fire();
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.github.serfhandler.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests whether rolling updates meet their goals in random scenarios. */
+class RolloutGoalsTest {
+  private static final int DEFAULT_SEEDS = 200;
+
+  /**
+   * The default seeds that miss a goal; see docs/reliability.md. One that meets its goal fails the
+   * test.
+   */
+  private static final Map<Goal, Set<Long>> KNOWN_MISSES =
+      Map.of(
+          Goal.BETTER_VALUE_STAYS,
+          Set.of(25L, 168L),
+          Goal.CORRECT_IS_PUBLISHED,
+          Set.of(10L, 43L, 78L, 80L, 158L),
+          Goal.CORRECT_IS_PUBLISHED_IN_LASTING_DISTURBANCE,
+          Set.of(8L, 63L, 75L, 87L, 95L, 179L),
+          Goal.CORRECT_CAUSES_NO_OUTAGE,
+          Set.of(8L),
+          Goal.EARLY_FAULT_IS_NOT_PUBLISHED,
+          Set.of(25L, 181L),
+          Goal.EARLY_FAULT_STOPS_AT_CANARY,
+          Set.of(19L, 181L),
+          Goal.LATE_FAULT_IS_NOT_PUBLISHED,
+          Set.of(106L));
+
+  private static final Logger LOG = Logger.getLogger("io.github.serfhandler");
+
+  private static final Consumer<String> TRACE =
+      System.getProperty("simulation.seed") == null ? line -> {} : System.out::println;
+
+  @BeforeAll
+  static void silenceLog() {
+    LOG.setLevel(Level.OFF);
+  }
+
+  @AfterAll
+  static void restoreLog() {
+    LOG.setLevel(null);
+  }
+
+  @Tag("long")
+  @Test
+  void randomScenariosMeetTheGoals() {
+    String chosen = System.getProperty("simulation.seed");
+    long first = Long.getLong("simulation.first", 1);
+    LongStream seeds =
+        chosen == null
+            ? LongStream.range(first, first + Long.getLong("simulation.seeds", DEFAULT_SEEDS))
+            : Stream.of(chosen.split(",")).mapToLong(Long::parseLong);
+    List<Judgement> all = new ArrayList<>();
+    List<AssertionError> errors = new ArrayList<>();
+    for (long seed : seeds.toArray()) {
+      Scenario random = Scenario.of(seed);
+      // Only the command can trace what the coordinator is waiting for.
+      random.isFromSource &= !Boolean.getBoolean("simulation.command");
+      try {
+        all.add(Judgement.of(ScenarioRun.of(random, TRACE)));
+      } catch (AssertionError e) {
+        if (chosen != null) {
+          throw e;
+        }
+        errors.add(e);
+      }
+    }
+    all.forEach(one -> TRACE.accept(one.toString()));
+    print("ended with an exception", errors);
+    print(
+        "worse, but published before any client met the fault",
+        select(all, it -> it.endsWorse() && it.isPublishedUnmet()));
+    print(
+        "slow beside long polls, and published",
+        select(all, it -> it.scenario().isHiddenByLongPolls() && it.isPublished()));
+    assertAll(
+        () -> assertThat(errors).isEmpty(),
+        () -> assertAll(Stream.of(Goal.values()).map(goal -> () -> check(goal, all))));
+  }
+
+  private static <T> List<T> select(List<T> results, Predicate<T> filter) {
+    return results.stream().filter(filter).toList();
+  }
+
+  private static void print(String title, List<?> results) {
+    System.out.println(title + ": " + results.size());
+    results.forEach(one -> System.out.println("  " + one));
+  }
+
+  private static void check(Goal goal, List<Judgement> all) {
+    List<Judgement> relevant = select(all, goal::appliesTo);
+    List<Judgement> misses = select(relevant, it -> !goal.isMetBy(it));
+    print("%s, misses among %d".formatted(goal, relevant.size()), misses);
+    Predicate<Long> isKnown = KNOWN_MISSES.getOrDefault(goal, Set.of())::contains;
+    assertThat(select(seeds(all), isKnown))
+        .as("the known misses of %s; remove those that now meet it", goal)
+        .isSubsetOf(seeds(misses));
+    assertThat(select(seeds(misses), isKnown.negate()))
+        .as("the seeds that miss %s; trace one with -Dsimulation.seed=N", goal)
+        .hasSizeLessThanOrEqualTo(relevant.size() * (100 - goal.percent) / 100);
+  }
+
+  private static List<Long> seeds(List<Judgement> some) {
+    return some.stream().map(one -> one.scenario().seed).toList();
+  }
+}
