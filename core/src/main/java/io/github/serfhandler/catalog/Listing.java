@@ -5,6 +5,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -149,7 +150,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
   /** Adds the JSON fields that {@link #of} reads. Empty fields are omitted. */
   void addTo(JsonObject.Builder content) {
     if (!entries.isEmpty()) {
-      content.put("entries", JsonArray.of(entries.stream().map(Listing::json).toList()));
+      content.put("entries", Json.toArray(entries, Listing::json));
     }
     if (isInMaintenance) {
       content.put("maintenance", true);

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
@@ -295,20 +296,20 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     }
 
     private static Known parse(JsonValue json) {
-      boolean hasAnswered = json.member("answered").map(JsonValue::asBoolean).orElse(false);
+      boolean hasAnswered = Json.isTrue(json, "answered");
       return new Known(
           json.required("address").asText(),
           MemberStatus.ofWord(json.required("status").asText()),
           json.required("listed").asBoolean(),
           json.required("since").asLong(),
-          json.member("failed_at").map(JsonValue::asLong).orElse(0L),
+          Json.number(json, "failed_at"),
           json.required("handler").asBoolean(),
           json.member("release")
               .map(word -> Release.of(word.asText()))
               .orElse(hasAnswered ? Release.UNCONFIRMED : Release.UNKNOWN),
-          json.member("silent_until").map(JsonValue::asLong).orElse(0L),
+          Json.number(json, "silent_until"),
           Port.UNKNOWN,
-          json.member("ephemeral").map(JsonValue::asBoolean).orElse(false));
+          Json.isTrue(json, "ephemeral"));
     }
 
     // Written out, because linking the generated methods would slow down each start.

@@ -11,6 +11,7 @@ import io.github.serfhandler.cluster.KnownNodes.Known;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -132,9 +133,7 @@ public final class SerfOnlyNodes {
   }
 
   static List<String> parse(byte[] response) {
-    return JsonValue.parseMessage(response).asArray().elements().stream()
-        .map(JsonValue::asText)
-        .toList();
+    return Json.texts(JsonValue.parseMessage(response));
   }
 
   /**

@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -350,7 +351,7 @@ public record ConfigStatus(
         key.member("rejected").map(JsonValue::asLong),
         text("s", key),
         key.member("o").isPresent(),
-        key.member("t").map(JsonValue::asLong).orElse(0L),
+        Json.number(key, "t"),
         text("why", key).orElse(""),
         text("w", key),
         key.member("b").map(JsonValue::asLong),

@@ -7,6 +7,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -61,7 +62,7 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
             content.isPresent() ? Math.toIntExact(object.required("turn").asLong()) : 0,
             object.required("position").asText(),
             object.required("from").asText(),
-            object.member("fault").map(JsonValue::asText).orElse(""),
+            Json.text(object, "fault"),
             new Baseline(
                 object.member("broken").map(StagingFile::texts).orElse(Set.of()),
                 object.member("instances").map(StagingFile::counts).orElse(Map.of()),

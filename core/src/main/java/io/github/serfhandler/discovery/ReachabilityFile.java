@@ -6,6 +6,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
@@ -50,9 +51,7 @@ public final class ReachabilityFile {
   private Reachability parse(JsonValue json) {
     Instant time = Instant.parse(json.required("time").asText());
     Map<String, Set<InetSocketAddress>> ejected = new HashMap<>();
-    json.member("ejected")
-        .orElse(JsonObject.EMPTY)
-        .asObject()
+    Json.object(json, "ejected")
         .members()
         .forEach((service, list) -> ejected.put(service, endpoints(list)));
     return Duration.between(time, clock.instant()).abs().compareTo(MAX_AGE) > 0

@@ -6,10 +6,10 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonNull;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -86,7 +86,7 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
   }
 
   private static List<ScriptInput> ofMembers(List<Member> members, Map<String, String> variables) {
-    String json = JsonArray.of(members.stream().map(ScriptInput::json).toList()).compact();
+    String json = Json.toArray(members, ScriptInput::json).compact();
     if (json.getBytes(StandardCharsets.UTF_8).length > MAX_VARIABLE && members.size() > 1) {
       int half = members.size() / 2;
       List<ScriptInput> inputs = new ArrayList<>(ofMembers(members.subList(0, half), variables));

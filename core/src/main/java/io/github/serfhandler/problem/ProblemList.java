@@ -1,9 +1,9 @@
 package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.MetricSink;
@@ -240,8 +240,7 @@ public final class ProblemList {
 
   /** Serializes problems in the format of the status file. */
   public static JsonObject.Builder json(List<Problem> problems) {
-    return JsonObject.builder()
-        .put("problems", JsonArray.of(problems.stream().map(Problem::json).toList()));
+    return JsonObject.builder().put("problems", Json.toArray(problems, Problem::json));
   }
 
   /** Reads what {@link #json} has written. */

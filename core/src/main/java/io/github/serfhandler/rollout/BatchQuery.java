@@ -11,6 +11,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -223,8 +224,8 @@ public record BatchQuery(
               message.required("f").asText(),
               message.required("i").asText(),
               Duration.ofSeconds(message.required("w").asLong()),
-              message.member("d").map(JsonValue::asLong).orElse(0L),
-              message.member("m").map(JsonValue::asLong).orElse(0L),
+              Json.number(message, "d"),
+              Json.number(message, "m"),
               message.member("o").stream()
                   .flatMap(all -> all.asArray().elements().stream())
                   .map(JsonValue::asText)

@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.nio.charset.StandardCharsets;
@@ -263,8 +264,8 @@ public record BatchResponse(
               Math.toIntExact(answer.required("n").asLong()),
               answer.required("works").asLong(),
               answer.required("why").asText(),
-              answer.member("bad").map(JsonValue::asBoolean).orElse(false),
-              answer.member("new").map(JsonValue::asBoolean).orElse(false),
+              Json.isTrue(answer, "bad"),
+              Json.isTrue(answer, "new"),
               answer
                   .member("used")
                   .map(

@@ -9,6 +9,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -93,7 +94,7 @@ record NodeInfo(
         slots,
         texts(json.required("turns")),
         texts(json.required("own")),
-        json.member("paused").map(JsonValue::asBoolean).orElse(false));
+        Json.isTrue(json, "paused"));
   }
 
   private static Set<String> texts(JsonValue array) {

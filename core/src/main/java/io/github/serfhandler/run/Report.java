@@ -5,6 +5,7 @@ import io.github.serfhandler.config.VisibleFile;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -73,7 +74,7 @@ record Report(
               versions,
               json.required("reason").asText(),
               json.required("failure").asBoolean(),
-              json.member("out_of_memory").map(JsonValue::asBoolean).orElse(false)));
+              Json.isTrue(json, "out_of_memory")));
     } catch (JsonException e) {
       return Optional.empty();
     }

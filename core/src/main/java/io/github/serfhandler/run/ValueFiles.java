@@ -12,6 +12,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
@@ -162,11 +163,7 @@ final class ValueFiles {
         for (var service : product.getValue().asObject().members().entrySet()) {
           ServiceName name = new ServiceName(product.getKey(), service.getKey());
           if (isWanted.test(name)) {
-            found.put(
-                name,
-                service.getValue().asArray().elements().stream()
-                    .map(one -> instance(name, one))
-                    .toList());
+            found.put(name, Json.toList(service.getValue(), one -> instance(name, one)));
           }
         }
       }
@@ -179,7 +176,7 @@ final class ValueFiles {
   }
 
   private static Instance instance(ServiceName name, JsonValue json) {
-    int port = json.member("port").map(JsonValue::asLong).orElse(0L).intValue();
+    int port = (int) Json.number(json, "port");
     InetAddress addr = Addresses.parse(json.required("addr").asText());
     if (addr == null) {
       throw new IllegalArgumentException("an instance of " + name + " has no address");

@@ -16,6 +16,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -104,7 +105,7 @@ public record DrainAckQuery(
         query.required("node").asText(),
         services,
         query.required("use").asBoolean(),
-        query.member("connections").map(JsonValue::asBoolean).orElse(false));
+        Json.isTrue(query, "connections"));
   }
 
   /**

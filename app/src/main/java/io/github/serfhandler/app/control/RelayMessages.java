@@ -12,6 +12,7 @@ import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -190,7 +191,7 @@ final class RelayMessages {
   }
 
   private static List<String> texts(JsonValue json) {
-    return json.asArray().elements().stream().map(JsonValue::asText).toList();
+    return Json.texts(json);
   }
 
   private static String base64(byte[] bytes) {

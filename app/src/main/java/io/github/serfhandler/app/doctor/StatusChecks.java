@@ -14,6 +14,7 @@ import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
@@ -77,7 +78,7 @@ final class StatusChecks {
           SUBJECT, process + " exited unexpectedly; its state was " + state, "start it again");
       return;
     }
-    String read = status.member("settings").map(JsonValue::asText).orElse("");
+    String read = Json.text(status, "settings");
     String settings = read.substring(0, Math.max(0, read.lastIndexOf(' ')));
     String now = settings.isEmpty() ? "" : SettingsLoader.fileVersion(Path.of(settings));
     if (!now.isEmpty() && !now.equals(read)) {

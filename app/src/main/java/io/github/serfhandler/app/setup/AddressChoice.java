@@ -5,6 +5,7 @@ import io.github.serfhandler.app.setup.NetworkInterfaces.Address;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.util.Collections;
@@ -195,7 +196,7 @@ public record AddressChoice(String advertise, boolean isAutomatic, Optional<Addr
   static AddressChoice parse(JsonValue json) {
     return new AddressChoice(
         json.required("advertise").asText(),
-        json.member("automatic").map(JsonValue::asBoolean).orElse(false),
+        Json.isTrue(json, "automatic"),
         json.member("last_address").flatMap(AddressChoice::parseAddress));
   }
 

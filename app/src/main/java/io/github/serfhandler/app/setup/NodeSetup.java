@@ -10,6 +10,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.SigningPolicy;
 import java.io.IOException;
@@ -74,8 +75,8 @@ public record NodeSetup(
               AddressChoice.parse(json),
               json.required("name").asText(),
               NameRules.parts(json.required("products").asText()),
-              json.member("zone").map(JsonValue::asText).orElse(""),
-              json.member("ephemeral").map(JsonValue::asBoolean).orElse(false),
+              Json.text(json, "zone"),
+              Json.isTrue(json, "ephemeral"),
               json.member("trusted")
                   .map(keys -> SigningPolicy.parse(keys.asText(), json.required("fleet").asText())),
               json.member("hosts").stream()

@@ -6,6 +6,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -65,7 +66,7 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
       json.required("first").asArray().forEach(name -> first.add(name.asText()));
       return new DependencyQuery(
           first,
-          json.member("asker").map(JsonValue::asText).orElse(""),
+          Json.text(json, "asker"),
           json.member("proof")
               .map(age -> Math.max(MIN_MILLIS, Math.min(MAX_MILLIS, age.asLong())))
               .map(Duration::ofMillis));

@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.status;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Reason;
 import java.util.Locale;
 
@@ -59,8 +60,7 @@ public enum InstanceState {
       return DRAINED;
     }
     // Earlier releases do not write this field.
-    boolean isActiveStandby =
-        entry.member("active_standby").map(JsonValue::asBoolean).orElse(false);
+    boolean isActiveStandby = Json.isTrue(entry, "active_standby");
     return switch (entry.required("status").asText()) {
       case "passing", "warning" -> HEALTHY;
       case "pending" -> STARTING;

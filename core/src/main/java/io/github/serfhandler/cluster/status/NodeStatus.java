@@ -14,6 +14,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
@@ -400,7 +401,7 @@ public record NodeStatus(
       json.put("fleet", cluster);
     }
     if (!rollouts.isEmpty()) {
-      json.put("rollouts", JsonArray.of(rollouts.stream().map(RolloutProgress::json).toList()));
+      json.put("rollouts", Json.toArray(rollouts, RolloutProgress::json));
     }
     if (isConsumer) {
       json.put("uses", true);
@@ -507,14 +508,14 @@ public record NodeStatus(
     json.member("found")
         .map(times -> times.asObject().members())
         .ifPresent(times -> times.forEach((problem, time) -> found.put(problem, time.asLong())));
-    long bits = json.member("x").map(JsonValue::asLong).orElse(0L);
+    long bits = Json.number(json, "x");
     return new NodeStatus(
         json.required("version").asText(),
         problems,
-        json.member("others").map(JsonValue::asLong).orElse(0L).intValue(),
+        (int) Json.number(json, "others"),
         new FailedMembers(failed, json.member("more").isPresent()),
         keys,
-        json.member("fleet").map(JsonValue::asText).orElse(""),
+        Json.text(json, "fleet"),
         rollouts,
         json.member("uses").isPresent(),
         found,

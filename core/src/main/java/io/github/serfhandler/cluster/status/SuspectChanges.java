@@ -17,9 +17,9 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
@@ -395,7 +395,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     JsonObject.Builder losses = JsonObject.builder();
     services.forEach((name, loss) -> losses.put(name, loss.json()));
     return JsonObject.builder()
-        .put("changes", JsonArray.of(changes.stream().map(RecentChange::json).toList()))
+        .put("changes", Json.toArray(changes, RecentChange::json))
         .put("services", losses.build())
         .build();
   }
@@ -403,10 +403,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   /** Adopts the {@link #json} of an earlier process and returns it. A reload adopts nothing. */
   public synchronized JsonValue restore(JsonValue saved) {
     if (catalog.nodes().isEmpty() && changes.isEmpty() && saved.member("changes").isPresent()) {
-      changes.addAll(
-          saved.required("changes").asArray().elements().stream()
-              .map(RecentChange::parse)
-              .toList());
+      changes.addAll(Json.toList(saved.required("changes"), RecentChange::parse));
       for (var one : saved.required("services").asObject().members().entrySet()) {
         services.put(one.getKey(), InstanceLoss.parse(one.getValue()));
       }

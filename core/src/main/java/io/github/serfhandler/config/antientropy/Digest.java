@@ -8,6 +8,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -137,7 +138,7 @@ record Digest(
     if (hasStarted) {
       out.put("s", true);
     }
-    JsonArray all = JsonArray.of(items.stream().map(Item::json).toList());
+    JsonArray all = Json.toArray(items, Item::json);
     return out.put("i", all).build().compact().getBytes(StandardCharsets.UTF_8);
   }
 
@@ -153,9 +154,9 @@ record Digest(
       long format = in.required("f").asLong();
       require(format == OF_CONTENTS || format == OF_ORDERS, "unsupported format");
       String product = NameRules.requireLegal("product", in.required("p").asText());
-      String node = in.member("n").map(JsonValue::asText).orElse("");
-      boolean archives = in.member("d").map(JsonValue::asBoolean).orElse(false);
-      boolean hasStarted = in.member("s").map(JsonValue::asBoolean).orElse(false);
+      String node = Json.text(in, "n");
+      boolean archives = Json.isTrue(in, "d");
+      boolean hasStarted = Json.isTrue(in, "s");
       List<Item> items = new ArrayList<>();
       Set<HashPrefix> prefixes = new HashSet<>();
       int entries = 0;

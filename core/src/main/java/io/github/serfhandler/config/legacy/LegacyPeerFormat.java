@@ -15,6 +15,7 @@ import io.github.serfhandler.config.sync.PeerSecret;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -108,7 +109,7 @@ public final class LegacyPeerFormat {
       updates.add(
           update(product, wanted.get(0), Optional.of(content(peer, product, wanted.get(0)))));
     } else if (!wanted.isEmpty()) {
-      JsonArray list = JsonArray.of(wanted.stream().map(LegacyPeerFormat::json).toList());
+      JsonArray list = Json.toArray(wanted, LegacyPeerFormat::json);
       Reply reply = request(peer, product, "contents", JsonObject.builder().put("wanted", list));
       int next = 0;
       for (JsonValue size : reply.head().required("sizes").asArray()) {

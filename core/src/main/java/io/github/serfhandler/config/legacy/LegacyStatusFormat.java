@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.Optional;
 
@@ -59,7 +60,7 @@ public final class LegacyStatusFormat {
   public static String subject(String query) {
     try {
       JsonValue json = JsonValue.parse(query);
-      String product = json.member("p").map(JsonValue::asText).orElse("");
+      String product = Json.text(json, "p");
       return product + json.member("k").map(key -> "/" + key.asText()).orElse("");
     } catch (JsonException e) {
       throw new RejectedException("not a question for a status: " + e.getMessage());
@@ -91,7 +92,7 @@ public final class LegacyStatusFormat {
             ? Optional.empty()
             : Optional.of(
                 new Version(number, hash.isEmpty(), hash.isEmpty() ? "" : hash + UNKNOWN)),
-        key.member("drift").map(JsonValue::asText).orElse(""),
+        Json.text(key, "drift"),
         key.member("refused").map(JsonValue::asLong),
         Optional.empty(),
         false,

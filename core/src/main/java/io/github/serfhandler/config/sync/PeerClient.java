@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -130,7 +131,7 @@ public final class PeerClient {
                     ? new Version(version, false, sha256.get().asText())
                     : Version.ofDeletion(version);
             long size = in.required("size").asLong();
-            String order = in.member("order").map(JsonValue::asText).orElse("");
+            String order = Json.text(in, "order");
             String name = in.required("key").asText();
             keys.add(new RemoteKey(name, revision, size, Optional.empty(), order));
           }

@@ -9,7 +9,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -48,9 +48,7 @@ final class UnsubscribedProducts {
     this.store = store;
     this.file = new StateFile(files, confDir, NAME, log);
     this.log = log;
-    held.addAll(
-        file.read(
-            List.of(), json -> json.asArray().elements().stream().map(JsonValue::asText).toList()));
+    held.addAll(file.read(List.of(), json -> Json.texts(json)));
   }
 
   /**

@@ -33,8 +33,8 @@ import io.github.serfhandler.handler.ScriptHandler;
 import io.github.serfhandler.handler.Self;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection.EventCounters;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
@@ -556,8 +556,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
         || Reactions.isDue(nextRoutineStatus - System.nanoTime())) {
       List<HandlerStatus> all = statuses();
       String before = statusFile.latest();
-      statusFile.writeStatus(
-          status.put("handlers", JsonArray.of(all.stream().map(HandlerStatus::json).toList())));
+      statusFile.writeStatus(status.put("handlers", Json.toArray(all, HandlerStatus::json)));
       boolean isIdle = all.stream().allMatch(one -> one.state() == HandlerStatus.State.IDLE);
       savedRevision = isIdle && statusFile.isWritten() ? revision : List.of();
       if (!before.equals(statusFile.latest())) {

@@ -6,6 +6,7 @@ import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Sha256;
 import java.time.Duration;
 import java.util.Base64;
@@ -112,8 +113,7 @@ public record TrafficQuery(
             RequestQuery.phase(json.required("t").asText())),
         number(json.required("o")),
         aliases(json.required("m")),
-        new AcceptedEffects(
-            json.required("a").asArray().elements().stream().map(JsonValue::asText).toList()),
-        json.member("c").map(JsonValue::asText).orElse(""));
+        new AcceptedEffects(Json.texts(json.required("a"))),
+        Json.text(json, "c"));
   }
 }

@@ -8,9 +8,9 @@ import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.network.api.ResponseWriter.ShownCheck;
 import io.github.serfhandler.network.api.ResponseWriter.ShownService;
 import io.github.serfhandler.service.check.CheckState;
@@ -266,7 +266,7 @@ final class LocalResponses {
     return JsonObject.builder()
         .put("AggregatedStatus", worst(checks.stream().map(OwnCheck::state)))
         .put("Service", service(state).json())
-        .put("Checks", JsonArray.of(checks.stream().map(OwnCheck::json).toList()))
+        .put("Checks", Json.toArray(checks, OwnCheck::json))
         .build();
   }
 

@@ -8,6 +8,7 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -132,7 +133,7 @@ final class HistoryFile {
     List<Change> changes = new ArrayList<>();
     for (JsonValue entry : saved.required("changes").asArray()) {
       List<String> names = new ArrayList<>();
-      long others = entry.member("others").map(JsonValue::asLong).orElse(0L);
+      long others = Json.number(entry, "others");
       for (JsonValue subject : entry.required("subjects").asArray()) {
         if (subject instanceof JsonText name) {
           names.add(name.asText());
@@ -142,7 +143,7 @@ final class HistoryFile {
       }
       String subjects = String.join(", ", names) + (others == 0 ? "" : " and " + others + " more");
       String what = entry.required("what").asText();
-      long times = entry.member("times").map(JsonValue::asLong).orElse(0L);
+      long times = Json.number(entry, "times");
       String text =
           (subjects + (what.startsWith(":") ? "" : " ") + what).strip()
               + (times > 1 && names.size() == 1 ? " (" + times + " times)" : "");

@@ -5,6 +5,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -75,7 +76,7 @@ public record DrainRequest(
     }
 
     private static List<String> texts(JsonValue list) {
-      return list.asArray().elements().stream().map(JsonValue::asText).toList();
+      return Json.texts(list);
     }
   }
 
@@ -93,7 +94,7 @@ public record DrainRequest(
         json.member("typed").map(JsonValue::asText).orElse(null),
         json.required("inUse").asBoolean(),
         json.required("reason").asText(),
-        json.member("keepsReason").map(JsonValue::asBoolean).orElse(false),
+        Json.isTrue(json, "keepsReason"),
         json.required("mustExist").asBoolean());
   }
 

@@ -4,6 +4,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckKind;
@@ -104,7 +105,7 @@ final class RegistrationFile {
             : all.service(body.text(PRODUCT), Addresses.parse(body.text(ADDRESS)));
     List<CheckSpec> checks = new ArrayList<>(service.checks());
     for (String member : List.of(ALIASES, NEWER)) {
-      for (JsonValue check : json.member(member).orElse(JsonArray.EMPTY).asArray()) {
+      for (JsonValue check : Json.array(json, member)) {
         try {
           checks.add(new RegistrationBody(check.asObject()).check("", ""));
         } catch (IllegalArgumentException e) { // The check is of a kind from a newer release.
@@ -166,8 +167,7 @@ final class RegistrationFile {
                     service.tags().stream().filter(tag -> tag.length() <= MAX_ENTRY).toList()))
             .with("Name", JsonValue.of(service.name()))
             .with("Meta", meta.build())
-            .with(
-                CHECKS, JsonArray.of(others.stream().map(RegistrationFile::legacyCheck).toList()));
+            .with(CHECKS, Json.toArray(others, RegistrationFile::legacyCheck));
     return read(known).equals(one) ? known : known.with(ALL, all);
   }
 

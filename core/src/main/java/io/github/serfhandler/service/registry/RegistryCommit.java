@@ -3,7 +3,7 @@ package io.github.serfhandler.service.registry;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -60,10 +60,7 @@ final class RegistryCommit implements RegistryWriter.Part {
       return;
     }
     isRecovered = true;
-    provisional.addAll(
-        file.read(
-            List.<String>of(),
-            json -> json.asArray().elements().stream().map(JsonValue::asText).toList()));
+    provisional.addAll(file.read(List.<String>of(), json -> Json.texts(json)));
     if (!provisional.isEmpty()) {
       drains.change(now -> now.without(one -> provisional.contains(one) && !isRegistered(one)));
     }

@@ -10,6 +10,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteResult;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;
@@ -162,7 +163,7 @@ final class SavedReports implements RegistryWriter.Part {
       if (json == null || !check.isTtl()) {
         continue;
       }
-      if (json.member(NEVER_HEALTHY).filter(JsonValue::asBoolean).isPresent()) {
+      if (Json.isTrue(json, NEVER_HEALTHY)) {
         service.checks.requireFirstPass();
       }
       HealthStatus status =

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -66,10 +67,9 @@ final class ServiceStatusFile {
               .put("reason", unmasked ? state.unmaskedReason().text() : state.reason())
               .put(
                   "checks",
-                  JsonArray.of(
-                      ofServices.getOrDefault(service.id(), List.of()).stream()
-                          .map(check -> json(check, unmasked))
-                          .toList()))
+                  Json.toArray(
+                      ofServices.getOrDefault(service.id(), List.of()),
+                      check -> json(check, unmasked)))
               .build());
     }
     checks.stream()

@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.DiskAccess;
@@ -471,7 +472,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (records.get(node).isEmpty()) {
       return;
     }
-    String have = question.member("have").map(JsonValue::asText).orElse("");
+    String have = Json.text(question, "have");
     String id = question.required("id").asText();
     List<String> others =
         others(question).stream()

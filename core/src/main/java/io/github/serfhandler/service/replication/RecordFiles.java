@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.BootId;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Sha256;
@@ -140,7 +141,7 @@ class RecordFiles {
   }
 
   private static List<String> texts(JsonValue list) {
-    return list.asArray().elements().stream().map(JsonValue::asText).toList();
+    return Json.texts(list);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.source.SourceEntry;
@@ -630,17 +631,15 @@ public final class EtcdSource implements ConfigSource {
   }
 
   private static String text(JsonValue json, String name) {
-    return json.member(name).map(JsonValue::asText).orElse("");
+    return Json.text(json, name);
   }
 
   private static boolean isTrue(JsonValue json, String name) {
-    return json.member(name).map(JsonValue::asBoolean).orElse(false);
+    return Json.isTrue(json, name);
   }
 
   private static <T> List<T> list(JsonValue json, String name, Function<JsonValue, T> reader) {
     Optional<JsonValue> value = json.member(name);
-    return value.isEmpty()
-        ? List.of()
-        : value.get().asArray().elements().stream().map(reader).toList();
+    return value.isEmpty() ? List.of() : Json.toList(value.get(), reader);
   }
 }

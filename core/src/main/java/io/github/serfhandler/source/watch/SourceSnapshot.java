@@ -10,6 +10,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.source.SourceListing;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -97,7 +98,7 @@ final class SourceSnapshot {
           }
           long revision = object.required("revision").asLong();
           last = new SourceListing(object.required("lineage").asText(), revision, true);
-          generation = object.member("generation").map(JsonValue::asLong).orElse(0L);
+          generation = Json.number(object, "generation");
           isFileStale = generation == 0; // The file is from a release that had no changes file.
           reading = changesFile;
           loadChanges();

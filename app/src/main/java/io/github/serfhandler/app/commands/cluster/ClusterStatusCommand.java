@@ -27,6 +27,7 @@ import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
@@ -262,7 +263,7 @@ public final class ClusterStatusCommand {
 
   private void print(ClusterReport report) {
     if (isJson) {
-      JsonArray problems = JsonArray.of(report.problems().stream().map(Problem::json).toList());
+      JsonArray problems = Json.toArray(report.problems(), Problem::json);
       invocation.printData(invocation.value(WATCH) ? problems.compact() : problems.indented());
       return;
     }

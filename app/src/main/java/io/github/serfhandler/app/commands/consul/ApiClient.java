@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonArrayReader;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.TimedExchange;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -112,7 +113,7 @@ final class ApiClient {
 
   /** Returns a response that is an array of strings. */
   List<String> strings(String path) throws IOException, InterruptedException {
-    return get(path, json -> json.asArray().elements().stream().map(JsonValue::asText).toList());
+    return get(path, json -> Json.texts(json));
   }
 
   private <T> T get(String path, Function<JsonValue, T> type)

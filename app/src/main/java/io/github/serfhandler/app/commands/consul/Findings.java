@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.commands.consul;
 
 import io.github.serfhandler.app.cli.FailedException;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.internal.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -128,7 +128,7 @@ final class Findings {
   JsonObject json() {
     return JsonObject.builder()
         .put("ok", isOk())
-        .put("findings", JsonArray.of(all.stream().map(Finding::json).toList()))
+        .put("findings", Json.toArray(all, Finding::json))
         .build();
   }
 

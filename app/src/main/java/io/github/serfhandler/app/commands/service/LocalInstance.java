@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.service;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.time.Instant;
@@ -37,10 +38,7 @@ record LocalInstance(String endpoint, String source, String state, List<Failure>
         : agent.status(
             ServiceMonitor.STATUS_FILE,
             List.of(),
-            json ->
-                json.required("services").asArray().elements().stream()
-                    .map(LocalInstance::of)
-                    .toList());
+            json -> Json.toList(json.required("services"), LocalInstance::of));
   }
 
   /** Returns the services that the daemon itself adds to the tags. */
