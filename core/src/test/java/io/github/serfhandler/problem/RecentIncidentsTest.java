@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RecentIncidentsTest {
@@ -49,5 +52,16 @@ class RecentIncidentsTest {
         .filteredOn(problem -> problem.severity() == Severity.WARNING)
         .extracting(Problem::code)
         .containsExactly(ProblemCode.MORE_INCIDENTS);
+  }
+
+  @Test
+  void anIncidentWakesTheTaskThatReadsTheProblems() {
+    List<Problem> seen = new ArrayList<>();
+    Reactions tasks = new Reactions(() -> now, () -> {});
+    tasks.add("problems", Duration.ZERO, () -> seen.addAll(incidents.problems()));
+    tasks.run();
+    incidents.add(Incident.loss(ProblemCode.EVENTS_LOST, "lost", ""));
+    tasks.run();
+    assertThat(seen).extracting(Problem::code).containsExactly(ProblemCode.EVENTS_LOST);
   }
 }
