@@ -88,7 +88,7 @@ public final class ReachabilityFile {
             results.failing(),
             results.ejected(),
             minute);
-    if (next.equals(written)) {
+    if (next.equals(written) && file.isWritten()) {
       return;
     }
     written = next;

@@ -19,6 +19,7 @@ import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.LazyLogger;
 import io.github.serfhandler.util.Names;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -37,7 +38,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +82,7 @@ public final class ReassignedAddresses implements AddressCheck {
 
   private record Input(Node self, Catalog catalog, Set<Absence> absences) {}
 
-  private final Supplier<StateFile> file;
+  private final StateFile file;
   private final Map<Absence, Identity> identities = new ConcurrentHashMap<>();
   private final Set<Absence> foreign = ConcurrentHashMap.newKeySet();
   private final Map<Absence, Integer> quietRounds = new HashMap<>();
@@ -95,9 +95,7 @@ public final class ReassignedAddresses implements AddressCheck {
   /** Creates an instance without reading a file. */
   public ReassignedAddresses(FileStore store, Path confDir) {
     // System.getLogger opens every jar, which would slow down every run of a command.
-    file =
-        () ->
-            new StateFile(store, confDir, FILE, System.getLogger(Discovery.class.getPackageName()));
+    file = new StateFile(store, confDir, FILE, new LazyLogger(Discovery.class.getPackageName()));
   }
 
   @Override
@@ -234,7 +232,7 @@ public final class ReassignedAddresses implements AddressCheck {
 
   /** Reads the addresses and samples that an earlier process has saved. */
   public void restore() {
-    saved = file.get().read(Map.of(), ReassignedAddresses::parse);
+    saved = file.read(Map.of(), ReassignedAddresses::parse);
     identities.putAll(saved);
   }
 
@@ -251,10 +249,10 @@ public final class ReassignedAddresses implements AddressCheck {
     return all;
   }
 
-  /** Saves the addresses and samples if they have changed. */
+  /** Saves the addresses and samples if they have changed, or if the last write has failed. */
   public void save() {
     changes.track();
-    if (identities.equals(saved)) {
+    if (identities.equals(saved) && file.isWritten()) {
       return;
     }
     saved = new HashMap<>(identities);
@@ -269,10 +267,9 @@ public final class ReassignedAddresses implements AddressCheck {
                     .put("sample", Base64.getEncoder().encodeToString(identity.sample.bytes()))
                     .build()));
     if (nodes.isEmpty()) {
-      file.get().remove();
+      file.remove();
     } else {
-      file.get()
-          .write(JsonObject.builder().put("nodes", JsonArray.of(nodes)).build().compact() + "\n");
+      file.write(JsonObject.builder().put("nodes", JsonArray.of(nodes)).build().compact() + "\n");
     }
   }
 

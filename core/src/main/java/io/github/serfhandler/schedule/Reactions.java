@@ -78,7 +78,8 @@ public final class Reactions {
 
   /**
    * Runs the tasks that are due, and returns the nanoseconds until the next call. If a task throws,
-   * the others still run, and that one is retried.
+   * the others still run, and that one is retried. The first exception is rethrown, with all later
+   * ones as its suppressed exceptions.
    */
   public long run() {
     boolean isComparison = nanoTime.getAsLong() - nextComparison >= 0;
@@ -90,7 +91,11 @@ public final class Reactions {
       try {
         task.runIfDue(isComparison);
       } catch (RuntimeException e) {
-        failure = e;
+        if (failure == null) {
+          failure = e;
+        } else if (!failure.equals(e)) {
+          failure.addSuppressed(e);
+        }
       }
     }
     if (failure != null) {

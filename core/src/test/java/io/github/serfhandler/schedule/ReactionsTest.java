@@ -124,4 +124,16 @@ class ReactionsTest {
       assertThat(next.isZero() || wakes.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
     }
   }
+
+  @Test
+  void reportsTheExceptionOfEachFailedTask() {
+    reactions.add("divide", Duration.ZERO, () -> seen.add(6 / seen.size()));
+    reactions.add("copy", Duration.ZERO, () -> seen.add(seen.get(0)));
+    assertThatThrownBy(() -> after(0))
+        .isInstanceOf(ArithmeticException.class)
+        .satisfies(
+            first ->
+                assertThat(first.getSuppressed())
+                    .hasExactlyElementsOfTypes(IndexOutOfBoundsException.class));
+  }
 }
