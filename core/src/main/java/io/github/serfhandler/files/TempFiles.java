@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.schedule.FileEvents;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -23,7 +24,7 @@ final class TempFiles {
   static final Duration STALE = Duration.ofHours(1);
 
   // Temporary names omit the target's name, which may already have the maximum length.
-  static final String PREFIX = ".serf-handler-";
+  static final String PREFIX = FileEvents.TEMPORARY_PREFIX;
   static final String SUFFIX = ".tmp";
 
   private static final String CHECKED = PREFIX + "new-";

@@ -39,12 +39,28 @@ import org.jspecify.annotations.Nullable;
  * therefore watched as well, which covers a renamed parent and the update of a Kubernetes
  * ConfigMap. A file is polled if its directory cannot be watched, or if it can change without an
  * event in that directory: on a network share, as a bind mount, or through another hard link.
+ *
+ * <p>inotify reports each write to each file of a directory, so a busy log beside a tracked file
+ * would cost a tenth of a core. Above {@value #MAX_OTHER_WRITES} writes a second to other files,
+ * the directory's files are therefore polled for {@link #BUSY_PAUSE}. Events still report a file
+ * that is created, replaced or deleted.
  */
 public final class FileEvents {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
   /** How long a reader should wait after an event, because editors write files in several steps. */
   public static final Duration SETTLE_TIME = Duration.ofMillis(500);
+
+  /** The highest rate of writes to untracked files, per second, at which writes are watched. */
+  public static final int MAX_OTHER_WRITES = 100;
+
+  /** How long writes are not watched in a directory that has exceeded that rate. */
+  public static final Duration BUSY_PAUSE = Duration.ofSeconds(30);
+
+  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+  /** The prefix of serf-handler's temporary files, whose writes are part of a real change. */
+  public static final String TEMPORARY_PREFIX = ".serf-handler-";
 
   private static final int MAX_LINKS = 40;
 
@@ -59,6 +75,10 @@ public final class FileEvents {
   private static final Map<Object, Watch> BY_INODE = new ConcurrentHashMap<>();
 
   private static final Map<WatchKey, Watch> BY_KEY = new ConcurrentHashMap<>();
+
+  /** When the {@link #BUSY_PAUSE} of each directory ends. */
+  private static final Map<Path, Long> PAUSED = new ConcurrentHashMap<>();
+
   private static final Tracked<String> FAILURE = new Tracked<>("");
   private static @Nullable WatchService service;
 
@@ -106,6 +126,9 @@ public final class FileEvents {
     private final Trigger trigger = new Trigger();
     private volatile @Nullable Watch watch;
 
+    /** Whether writes were not watched at the last {@link #track}. */
+    private volatile boolean missesWrites;
+
     /** Null if any name may have changed. */
     @GuardedBy("this")
     private @Nullable Set<String> names;
@@ -124,10 +147,11 @@ public final class FileEvents {
     public void track() {
       try {
         Watch next = watchEntries(directory);
-        if (!Objects.equals(next, watch)) {
+        if (missesWrites || !Objects.equals(next, watch)) {
           close();
           watch = next;
         }
+        missesWrites = next != null && !next.seesWrites();
         if (next != null) {
           next.collectors.add(this);
           next.track(trigger);
@@ -209,10 +233,45 @@ public final class FileEvents {
     final Map<String, Trigger> entries = new ConcurrentHashMap<>();
     final Trigger anyEntry = new Trigger();
     final Set<Changes> collectors = ConcurrentHashMap.newKeySet();
-    volatile boolean seesWrites;
+
+    /** The path under which writes are watched; null if they are not. */
+    volatile @Nullable Path writesPath;
+
+    // Confined to the thread file-events.
+    private long countedSince = System.nanoTime();
+    private int otherWrites;
 
     Watch(WatchKey key) {
       this.key = key;
+    }
+
+    boolean seesWrites() {
+      return writesPath != null;
+    }
+
+    /** Counts writes to a file, and ends this watch if too many are of no interest. */
+    void countWrites(String name, int count) {
+      Path directory = writesPath;
+      if (directory == null || isExpected(name)) {
+        return;
+      }
+      long now = System.nanoTime();
+      if (now - countedSince > SECOND) {
+        countedSince = now;
+        otherWrites = 0;
+      }
+      otherWrites += count;
+      if (otherWrites > MAX_OTHER_WRITES) {
+        PAUSED.values().removeIf(end -> now - end >= 0);
+        PAUSED.put(directory, now + BUSY_PAUSE.toNanos());
+        key.cancel(); // All readers run again, and register the directory without its writes.
+      }
+    }
+
+    private boolean isExpected(String name) {
+      return entries.containsKey(name)
+          || name.startsWith(TEMPORARY_PREFIX)
+          || collectors.stream().anyMatch(collector -> collector.filter.test(name));
     }
 
     void track(Trigger trigger) {
@@ -275,7 +334,7 @@ public final class FileEvents {
     try (DiskAccess access = DiskAccess.begin(directory)) {
       Path target = follow(directory);
       return target != null && Files.isDirectory(target)
-          ? watch(target, /* seesWrites= */ true)
+          ? watch(target, /* needsWrites= */ true)
           : null;
     }
   }
@@ -326,10 +385,15 @@ public final class FileEvents {
     return found == null ? "" : Objects.requireNonNullElse(found.fileKey(), "");
   }
 
-  private static Watch watch(Path directory, boolean seesWrites) throws IOException {
+  private static Watch watch(Path directory, boolean needsWrites) throws IOException {
+    Long pauseEnd = PAUSED.get(directory);
+    boolean seesWrites = needsWrites && (pauseEnd == null || System.nanoTime() - pauseEnd >= 0);
+    if (needsWrites && !seesWrites) {
+      Reactions.pollIn(POLL_INTERVAL);
+    }
     Object inode = inode(attributes(directory));
     Watch watch = BY_INODE.get(inode);
-    if (watch != null && watch.key.isValid() && (watch.seesWrites || !seesWrites)) {
+    if (watch != null && watch.key.isValid() && (watch.seesWrites() || !seesWrites)) {
       return watch;
     } else if (Mounts.isRemote(directory)) {
       throw new IOException(directory + " is on a network share");
@@ -355,8 +419,8 @@ public final class FileEvents {
     WatchKey key = directory.register(service(), ENTRY_CREATE, ENTRY_DELETE, ENTRY_MODIFY);
     Watch watch = BY_KEY.computeIfAbsent(key, Watch::new);
     if (seesWrites) {
-      watch.seesWrites = true;
-    } else if (!watch.seesWrites) {
+      watch.writesPath = directory;
+    } else if (!watch.seesWrites()) {
       WatchKey unused = directory.register(service(), ENTRY_CREATE, ENTRY_DELETE);
     }
     return watch;
@@ -380,7 +444,11 @@ public final class FileEvents {
     Watch watch = BY_KEY.computeIfAbsent(key, Watch::new);
     for (WatchEvent<?> event : key.pollEvents()) {
       // An event without a name reports an overflow.
-      watch.fire(event.context() instanceof Path name ? name.toString() : null);
+      String name = event.context() instanceof Path file ? file.toString() : null;
+      if (name != null && event.kind().equals(ENTRY_MODIFY)) {
+        watch.countWrites(name, event.count());
+      }
+      watch.fire(name);
     }
     if (!key.reset()) {
       BY_INODE.values().remove(watch);

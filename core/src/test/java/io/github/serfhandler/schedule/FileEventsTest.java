@@ -14,10 +14,14 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The clock stands still, so neither polling nor the safety net can find a change. */
+/**
+ * The clock stands still unless a test sets it, so neither polling nor the safety net can find a
+ * change.
+ */
 class FileEventsTest {
   @TempDir Path folder;
-  private final Reactions tasks = new Reactions(() -> 0, () -> {});
+  private volatile long now;
+  private final Reactions tasks = new Reactions(() -> now, () -> {});
 
   private Path write(String name, String text) throws IOException {
     Path file = folder.resolve(name);
@@ -151,5 +155,47 @@ class FileEventsTest {
       await().until(changes::flush);
       assertThat(changes.take().map(Set::size).orElse(2000)).isEqualTo(2000);
     }
+  }
+
+  @Test
+  void pollsOnlyForWritesBesideABusyLog() throws IOException {
+    write("busy/file", "1");
+    write("quiet/file", "1");
+    List<String> busy = watch("busy/file");
+    List<String> quiet = watch("quiet/file");
+    writeLogsUntilPolled();
+
+    write("quiet/file", "2");
+    expect(quiet, "2");
+    Files.move(write("next", "2"), folder.resolve("busy/file"), StandardCopyOption.ATOMIC_MOVE);
+    expect(busy, "2");
+    write("busy/file", "3");
+    now = Duration.ofSeconds(3).toNanos();
+    expect(busy, "3");
+  }
+
+  @Test
+  void admitsThatNamesAreUnknownBesideABusyLog() throws IOException {
+    write("busy/key", "1");
+    try (FileEvents.Changes changes =
+        new FileEvents.Changes(folder.resolve("busy"), "key"::equals)) {
+      tasks.add("changes", Duration.ZERO, changes::track);
+      writeLogsUntilPolled();
+      assertThat(changes.take()).isEmpty();
+      changes.track();
+      assertThat(changes.take()).isEmpty();
+    }
+  }
+
+  private void writeLogsUntilPolled() {
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              for (int i = 0; i <= FileEvents.MAX_OTHER_WRITES; i++) {
+                write("busy/log" + i % 2, "a request"); // inotify merges equal consecutive events.
+              }
+              return tasks.run() == Duration.ofSeconds(3).toNanos();
+            });
   }
 }
