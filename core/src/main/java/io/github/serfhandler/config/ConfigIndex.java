@@ -53,6 +53,12 @@ public final class ConfigIndex implements AutoCloseable {
 
   private final Data data;
 
+  /** Guards everything that is not thread-safe by itself. All handles have the same locks. */
+  private final Object lock;
+
+  /** A separate lock, so that a new component does not wait for a scan. */
+  private final Object watcherLock;
+
   /** The products of the last refresh. */
   private volatile Set<String> wanted = Set.of();
 
@@ -66,12 +72,14 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Creates an empty index; {@link #refresh(Collection)} fills it. */
   public ConfigIndex(ConfigStore store, Clock clock) {
-    this(new Data(store, clock));
+    this(new Data(store, clock), new Object(), new Object());
     store.limit().limitToHeap();
   }
 
-  private ConfigIndex(Data data) {
+  private ConfigIndex(Data data, Object lock, Object watcherLock) {
     this.data = data;
+    this.lock = lock;
+    this.watcherLock = watcherLock;
     data.handles.add(this);
   }
 
@@ -82,7 +90,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Returns a handle on this index for another component of the process, which must close it. */
   public ConfigIndex share() {
-    return new ConfigIndex(data);
+    return new ConfigIndex(data, lock, watcherLock);
   }
 
   /**
@@ -93,11 +101,11 @@ public final class ConfigIndex implements AutoCloseable {
    */
   public void follow(Runnable onChange) {
     signal = onChange;
-    synchronized (data.watcherLock) {
+    synchronized (watcherLock) {
       if (data.watcher == null) {
         WorkerThread worker = WorkerThread.shared();
         Reactions tasks = new Reactions(System::nanoTime, FileEvents.SETTLE_TIME, worker::signal);
-        ConfigIndex reader = new ConfigIndex(data);
+        ConfigIndex reader = share();
         data.handles.remove(reader); // It finds changes, but receives none.
         tasks.add("configuration files", Duration.ZERO, reader::watch);
         worker.start("config-index", tasks::run, System.getLogger("io.github.serfhandler.sync"));
@@ -116,7 +124,7 @@ public final class ConfigIndex implements AutoCloseable {
     FileEvents.trackEntries(data.store.files().records());
     try {
       for (String product : data.products.keySet()) {
-        synchronized (data) {
+        synchronized (lock) {
           Product known = data.products.get(product);
           if (known != null) {
             watch(product, known);
@@ -163,10 +171,7 @@ public final class ConfigIndex implements AutoCloseable {
     return keys > LARGE ? 1 + keys / FILES_PER_ROUND : 1;
   }
 
-  /**
-   * The state that all components share. Also the lock for everything that is not thread-safe by
-   * itself.
-   */
+  /** The state that all components share. */
   private static final class Data {
     final ConfigStore store;
     final Clock clock;
@@ -175,9 +180,6 @@ public final class ConfigIndex implements AutoCloseable {
 
     /** Fires when there is a new product to watch, or a failure to retry. */
     final Trigger watched = new Trigger();
-
-    /** A separate lock, so that a new component does not wait for a scan. */
-    final Object watcherLock = new Object();
 
     @Nullable WorkerThread watcher;
     volatile Set<String> stored = Set.of();
@@ -285,7 +287,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Refreshes these products, and forgets all others. */
   public Refreshed refresh(Collection<String> products) throws InterruptedException {
-    synchronized (data) {
+    synchronized (lock) {
       Set<String> before = wanted;
       wanted = Set.copyOf(products);
       for (String product : before) {
@@ -393,11 +395,11 @@ public final class ConfigIndex implements AutoCloseable {
   /** Releases this handle on the shared index. */
   @Override
   public void close() {
-    synchronized (data) {
+    synchronized (lock) {
       data.handles.remove(this);
       data.forgetUnwanted();
     }
-    synchronized (data.watcherLock) {
+    synchronized (watcherLock) {
       if (data.watcher != null && data.handles.stream().allMatch(user -> user.signal == null)) {
         data.watcher.close();
         data.watcher = null;
@@ -477,14 +479,14 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Makes the next refresh find all versions that were stored before this call. */
   public void invalidate() {
-    synchronized (data) {
+    synchronized (lock) {
       data.products.values().forEach(product -> product.isInvalid = true);
     }
   }
 
   /** Reads one key again. The next refresh reports its change, or the failure to read it. */
   public void reread(Key key) throws InterruptedException {
-    synchronized (data) {
+    synchronized (lock) {
       try {
         refresh(key).ifPresent(this::add);
       } catch (RejectedException | StoreException e) {
@@ -495,7 +497,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Refreshes one key, for example after an update. */
   public Optional<Change> refresh(Key key) throws InterruptedException {
-    synchronized (data) {
+    synchronized (lock) {
       Product known = data.products.get(key.product());
       if (known == null || !wants(key.product())) {
         return Optional.empty();
@@ -512,7 +514,7 @@ public final class ConfigIndex implements AutoCloseable {
       throws InterruptedException {
     String name = key.name();
     long now = data.clock.millis();
-    KeyState state = data.store.readState(key);
+    KeyState state = data.store.recovery().readState(key);
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
     // BEHIND and UNREADABLE can resolve without any change to the files themselves.
     Drift drift = state.drift().orElse(null);
@@ -557,7 +559,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Returns whether a refresh has read a product. Waits for a refresh that is in progress. */
   public boolean hasRead(String product) {
-    synchronized (data) {
+    synchronized (lock) {
       return wants(product);
     }
   }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The lock that guards changes to the files in a configuration directory. Only one thread of one
  * process holds it at a time, and it is released when the process exits. Thread-safe.
  */
-final class ConfigLock {
+final class ConfigLock implements AutoCloseable {
   /** Default timeout. Long enough for another process that stores many keys on a slow disk. */
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -38,11 +39,12 @@ final class ConfigLock {
   }
 
   /**
-   * Waits for the lock.
+   * Waits for the lock, and returns this object.
    *
    * @throws StoreException after the timeout, or if the file cannot be locked
    */
-  void acquire() throws InterruptedException {
+  @CanIgnoreReturnValue
+  ConfigLock acquire() throws InterruptedException {
     long start = System.nanoTime();
     if (!PROCESS.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
       throw timeout("this process");
@@ -58,6 +60,7 @@ final class ConfigLock {
         throw timeout("another process");
       }
       held = lock.get();
+      return this;
     } catch (IOException e) {
       throw new StoreException("cannot lock", file, e);
     } finally {
@@ -88,7 +91,9 @@ final class ConfigLock {
     return new StoreException("cannot lock", file, new IOException(reason));
   }
 
-  void release() {
+  /** Releases the lock, which can then be acquired again. */
+  @Override
+  public void close() {
     FileLock lock = held;
     held = null;
     try {

@@ -1,7 +1,6 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.config.KeyHistoryFile.BrokenException;
-import io.github.serfhandler.config.KeyHistoryFile.NewerFormatException;
 import io.github.serfhandler.config.TombstoneArchive.Deletion;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.FileStore;
@@ -23,7 +22,6 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link InterruptedException} if the thread is interrupted while it waits for the lock.
  * </ul>
  */
+@SuppressWarnings("try") // The bodies do not reference the lock.
 public final class ConfigStore {
   /** Default number of older versions that are kept for each key. */
   public static final int DEFAULT_HISTORY = 10;
@@ -66,8 +65,6 @@ public final class ConfigStore {
 
   /** The name of the synthetic key that offers the values of several keys, each as a field. */
   public static final String CHANGE_SET = "keys.that.change.together";
-
-  private static final Optional<Drift> BEHIND = Optional.of(Drift.BEHIND);
 
   /**
    * How long an automatic rollback is remembered, since an operator may still try to abort that
@@ -126,116 +123,9 @@ public final class ConfigStore {
     }
   }
 
-  /**
-   * A snapshot of a key's history file and value file. Immutable.
-   *
-   * @param record the history file; empty if no update has arrived yet
-   * @param staging a staged or rolled-back version
-   */
-  record StoredKey(
-      Optional<KeyHistoryFile> record, VisibleFile file, Optional<StagingFile> staging) {
-    /**
-     * Returns the version that an update must exceed; null if neither the history file nor the
-     * value file provides one.
-     */
-    @Nullable Version version() {
-      if (record.isPresent()) {
-        return record.get().newest().version();
-      }
-      return staging.isEmpty() && file.update().isPresent() ? file.update().get().version() : null;
-    }
-
-    /** Returns the mode and owner for a missing file; empty for the default. */
-    String access() {
-      return record.map(KeyHistoryFile::access).orElse("");
-    }
-
-    /** Returns the state; {@code BEHIND} if the file is missing or older, as after a crash. */
-    KeyState state() {
-      Drift drift = drift();
-      return new KeyState(
-          record.isPresent() ? Optional.of(record.get().newest()) : Optional.empty(),
-          Optional.ofNullable(drift),
-          drift == Drift.TRYING ? staging.map(file -> file.staged().version()) : Optional.empty());
-    }
-
-    /** Returns whether the value file should contain a staged version. */
-    boolean isStaged() {
-      return staging.isPresent() && !staging.get().staged().isReturned();
-    }
-
-    /**
-     * Returns the version that the value file should contain; null if the file should not exist.
-     */
-    @Nullable Version shown() {
-      return isStaged()
-          ? staging.orElseThrow().staged().version()
-          : record.isPresent() ? record.get().newest().version() : null;
-    }
-
-    private @Nullable Drift drift() {
-      if (staging.isPresent()) {
-        Version version = file.update().map(Update::version).orElse(null);
-        boolean isShown = staging.get().staged().version().equals(version);
-        if (isShown || (isStaged() && isPublished(version))) {
-          return isShown && isStaged() ? Drift.TRYING : Drift.BEHIND;
-        } else if (isStaged()) {
-          return file.update().isPresent() ? Drift.EDITED : Drift.BROKEN;
-        }
-      }
-      if (record.isEmpty()) {
-        return file.isPresent() ? Drift.UNMANAGED : null;
-      }
-      if (!file.isPresent()) {
-        return record.get().newest().version().deleted() ? null : Drift.BEHIND;
-      }
-      if (file.update().isEmpty()) {
-        return Drift.BROKEN;
-      }
-      int index = record.get().indexOf(file.update().get().version());
-      return index == 0 ? orderDrift() : index > 0 ? Drift.BEHIND : Drift.EDITED;
-    }
-
-    /**
-     * Returns the drift caused by a different order of the JSON fields. If the history file has
-     * sorted fields, the order is unknown, because an earlier release may have written it.
-     */
-    private @Nullable Drift orderDrift() {
-      String published = record.orElseThrow().newest().order();
-      if (published.isEmpty() || published.equals(file.order())) {
-        return null;
-      }
-      return file.order().isEmpty() ? Drift.BEHIND : Drift.EDITED;
-    }
-
-    /**
-     * Returns whether an update replaces the stored version. A value file without a history file
-     * adopts the update's field order, as on the other nodes.
-     */
-    boolean isReplacedBy(Update update, Version version) {
-      return record.isPresent()
-          ? update.replaces(record.get().newest())
-          : update.version().isNewerThan(version)
-              || (update.version().equals(version)
-                  && !update.order().isEmpty()
-                  && !update.order().equals(file.order()));
-    }
-
-    /** Returns whether the value file contains a published version or is missing. */
-    private boolean isPublished(@Nullable Version version) {
-      return !file.isPresent()
-          || (version != null && record.isPresent() && record.get().indexOf(version) >= 0);
-    }
-
-    /** Returns whether the value file was edited since its last update. */
-    boolean isEdited() {
-      Drift drift = drift();
-      return drift == Drift.EDITED || drift == Drift.BROKEN;
-    }
-  }
-
   private final ConfigFiles files;
   private final ConfigLock lock;
+  private final KeyRecovery recovery;
   private final ValueReaders readers = new ValueReaders();
   private final Clock clock;
   private volatile int history;
@@ -243,12 +133,6 @@ public final class ConfigStore {
 
   private final KeyLimit limit;
   private final Consumer<String> notices;
-
-  /** Problems that are already reported. */
-  private final Map<Key, String> reported = new ConcurrentHashMap<>();
-
-  /** Whether the restoration of set-aside history files has been reported. Guarded by the lock. */
-  private boolean reportedRestoredHistory;
 
   /** Creates a store in which a new file gets the mode of the other files of its product. */
   public ConfigStore(
@@ -302,6 +186,7 @@ public final class ConfigStore {
       Consumer<String> notices) {
     this.files = files;
     this.lock = new ConfigLock(files.confDir(), lockTimeout);
+    this.recovery = new KeyRecovery(files, lock, notices);
     this.limit = new KeyLimit(files, maxKeys, notices);
     this.clock = clock;
     this.history = historyLength(history);
@@ -348,8 +233,7 @@ public final class ConfigStore {
     // Avoids Instant.toString, which loads a formatter and takes longer than the whole update.
     String time = LocalDateTime.ofEpochSecond(clock.millis() / 1000, 0, ZoneOffset.UTC).toString();
     time += time.length() == "2026-11-25T08:30".length() ? ":00Z" : "Z";
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       UpdateTransaction transaction =
           new UpdateTransaction(
               this, files, Math.max(1, history), time, KeyHistoryFile.origin(origin));
@@ -358,8 +242,6 @@ public final class ConfigStore {
       }
       transaction.commit();
       return transaction;
-    } finally {
-      lock.release();
     }
   }
 
@@ -372,12 +254,9 @@ public final class ConfigStore {
    * @throws RejectedException also if a newer version has been published in the meantime
    */
   public void stage(Update update, StagedVersion staged) throws InterruptedException {
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       PurgeMarker.requireNotPurged(files, update);
-      new Staging(this, files).stage(update, staged).ifPresent(notices);
-    } finally {
-      lock.release();
+      new Staging(recovery, files).stage(update, staged).ifPresent(notices);
     }
   }
 
@@ -387,15 +266,12 @@ public final class ConfigStore {
    * @return false if no version was staged
    */
   public boolean giveBack(Key key, String fault) throws InterruptedException {
-    lock.acquire();
-    try {
-      boolean wasStaged = new Staging(this, files).rollBack(key, fault);
+    try (ConfigLock held = lock.acquire()) {
+      boolean wasStaged = new Staging(recovery, files).rollBack(key, fault);
       if (wasStaged) {
         files.touchStaged(key, clock.millis());
       }
       return wasStaged;
-    } finally {
-      lock.release();
     }
   }
 
@@ -404,25 +280,19 @@ public final class ConfigStore {
    * return it to this node and to nodes that fetch it. No file that programs read is changed.
    */
   public void offer(Update update) throws InterruptedException {
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       files.check(update.key());
       PurgeMarker.requireNotPurged(files, update);
       files.writeOffered(update);
       files.sync();
-    } finally {
-      lock.release();
     }
   }
 
   /** Removes the version that {@link #offer} stored for a key. */
   public void withdraw(Key key) throws InterruptedException {
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       files.removeOffered(key);
       files.sync();
-    } finally {
-      lock.release();
     }
   }
 
@@ -441,7 +311,7 @@ public final class ConfigStore {
       Optional<StagedVersion> staged = staged(key);
       if (staged.isPresent()) {
         if (!staged.get().isReturned()) {
-          KeyState unused = repair(key);
+          KeyState unused = recovery.repair(key);
         }
         found.put(key, staged.get());
       }
@@ -484,14 +354,14 @@ public final class ConfigStore {
     try {
       Optional<KeyHistoryFile> record = files.readRecord(key);
       if (record.isEmpty() && files.readSetAside(key).isPresent()) {
-        KeyState unused = repair(key);
+        KeyState unused = recovery.repair(key);
         record = files.readRecord(key);
       }
       return record.isPresent()
           ? record.get().entries()
           : files.archive().find(key).map(List::of).orElse(List.of());
     } catch (BrokenException e) {
-      KeyState unused = repair(key);
+      KeyState unused = recovery.repair(key);
       return List.of();
     }
   }
@@ -525,7 +395,7 @@ public final class ConfigStore {
     files.checkProduct(key.product());
     try {
       Optional<KeyHistoryFile> record = files.readRecord(key);
-      Optional<JsonObject> content = content(record, version);
+      Optional<JsonObject> content = KeyRecovery.content(record, version);
       return content.isPresent()
           ? content
           : files
@@ -537,12 +407,12 @@ public final class ConfigStore {
       // Retry under the lock, since another process may have replaced the file in the meantime.
       lock.acquire();
       try {
-        return content(files.readRecord(key), version);
+        return KeyRecovery.content(files.readRecord(key), version);
       } catch (BrokenException again) {
-        setAside(key, again);
+        recovery.setAside(key, again);
         return Optional.empty();
       } finally {
-        lock.release();
+        lock.close();
       }
     }
   }
@@ -552,12 +422,6 @@ public final class ConfigStore {
         .readOffered(key)
         .filter(update -> update.version().equals(version))
         .flatMap(Update::content);
-  }
-
-  private static Optional<JsonObject> content(Optional<KeyHistoryFile> record, Version version)
-      throws BrokenException {
-    int index = record.isEmpty() || version.deleted() ? -1 : record.get().indexOf(version);
-    return index < 0 ? Optional.empty() : Optional.of(record.get().content(index));
   }
 
   /**
@@ -572,8 +436,8 @@ public final class ConfigStore {
   public Optional<Entry> entry(Key key) throws InterruptedException {
     List<Entry> entries = history(key);
     return entries.isEmpty()
-        ? Optional.ofNullable(stored(key, Optional.empty()).version())
-            .map(version -> new Entry(version, "", "the file", Optional.empty(), 0))
+        ? Optional.ofNullable(recovery.stored(key, Optional.empty()).version())
+            .map(version -> new Entry(version, "", Entry.FILE, Optional.empty(), 0))
         : Optional.of(entries.get(0));
   }
 
@@ -595,7 +459,7 @@ public final class ConfigStore {
     files.checkProduct(product);
     SortedMap<String, KeyState> states = new TreeMap<>();
     for (String name : files.names(product)) {
-      KeyState state = readState(new Key(product, name));
+      KeyState state = recovery.readState(new Key(product, name));
       if (state.newest().isPresent() || state.drift().isPresent()) {
         states.put(name, state);
       }
@@ -606,7 +470,7 @@ public final class ConfigStore {
   /** Returns the state of a key. Completes an update that a crash interrupted. */
   public KeyState state(Key key) throws InterruptedException {
     files.checkProduct(key.product());
-    return readState(key);
+    return recovery.readState(key);
   }
 
   /**
@@ -640,11 +504,10 @@ public final class ConfigStore {
       throws InterruptedException {
     files.checkProduct(product);
     List<String> messages = new ArrayList<>();
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       for (String name : files.namesOfRecords(product)) {
         Key key = new Key(product, name);
-        StoredKey stored = read(key);
+        StoredKey stored = recovery.read(key);
         KeyState state = stored.state();
         if (state.newest().isEmpty() || (onlyBlocked && !isBlocked(state.newest().get()))) {
           continue;
@@ -668,8 +531,6 @@ public final class ConfigStore {
         }
       }
       files.sync();
-    } finally {
-      lock.release();
     }
     return messages;
   }
@@ -685,10 +546,9 @@ public final class ConfigStore {
    * @return what was done; empty if there is no history file
    */
   public Optional<UpdateResult> restore(Key key) throws InterruptedException {
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       files.check(key);
-      StoredKey stored = read(key);
+      StoredKey stored = recovery.read(key);
       if (stored.record().isEmpty()) {
         return Optional.empty();
       }
@@ -699,23 +559,18 @@ public final class ConfigStore {
             new UpdateResult(UpdateResult.Result.OLDER_OR_EQUAL, version, Optional.empty()));
       }
       files.prepareFile(key);
-      Optional<String> notice = restoreEdited(key, stored, version);
-      return writeFile(key, stored)
+      Optional<String> notice = recovery.restoreEdited(key, stored, version);
+      return recovery.writeFile(key, stored)
           ? Optional.of(new UpdateResult(UpdateResult.Result.APPLIED, version, notice))
           : Optional.empty();
-    } finally {
-      lock.release();
     }
   }
 
   /** See {@link KeyEraser#erase}. */
   void erase(PurgeMarker marker, boolean isRecheck, Runnable otherCopies)
       throws InterruptedException {
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       new KeyEraser(this, marker).erase(isRecheck, otherCopies);
-    } finally {
-      lock.release();
     }
   }
 
@@ -734,16 +589,13 @@ public final class ConfigStore {
     } catch (BrokenException | StoreException e) {
       return; // The file is reported when its product is read.
     }
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       files.check(key);
-      StoredKey stored = read(key);
-      if (complete(key, stored).newest().isPresent()) {
+      StoredKey stored = recovery.read(key);
+      if (recovery.complete(key, stored).newest().isPresent()) {
         files.writeRecord(key, stored.record().orElseThrow().trimmed(keptVersions(key)));
         files.sync();
       }
-    } finally {
-      lock.release();
     }
   }
 
@@ -796,8 +648,7 @@ public final class ConfigStore {
    */
   public void archive(String product, Collection<String> names) throws InterruptedException {
     files.checkProduct(product);
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       List<Deletion> deletions =
           names.stream()
               .map(name -> files.deletion(new Key(product, name)))
@@ -807,8 +658,6 @@ public final class ConfigStore {
         files.archive(deletions);
         limit.recount();
       }
-    } finally {
-      lock.release();
     }
   }
 
@@ -817,199 +666,12 @@ public final class ConfigStore {
     return files.archive().isUsed();
   }
 
+  KeyRecovery recovery() {
+    return recovery;
+  }
+
   ConfigFiles files() {
     return files;
-  }
-
-  /** Returns the state of a key. The caller must have checked the product's directories. */
-  KeyState readState(Key key) throws InterruptedException {
-    try {
-      KeyState state = shown(key, files.readRecord(key)).state();
-      // Any other state may be an update in progress, and is examined under the lock.
-      boolean isManaged = state.newest().isPresent() || state.drift().equals(BEHIND);
-      if ((state.staged().isPresent() || isManaged)
-          ? state.drift().isEmpty()
-          : files.readRecord(key).isEmpty() && files.readSetAside(key).isEmpty()) {
-        reported.remove(key);
-        return state;
-      }
-    } catch (BrokenException e) {
-      return repair(key);
-    } catch (StoreException e) {
-      if (e.getCause() instanceof NewerFormatException) {
-        report(
-            key,
-            "the configuration in %s was written by a newer version of serf-handler and is left unchanged; upgrade serf-handler on this node"
-                .formatted(files.confDir().toAbsolutePath().normalize()));
-        return new KeyState(Optional.empty(), Optional.of(Drift.UNREADABLE));
-      }
-      if (e.isDenied()) { // Do not take the lock, which may belong to the same other user.
-        Path confDir = files.confDir().toAbsolutePath().normalize();
-        report(
-            key,
-            "cannot read all files in %1$s: permission denied; use sudo or, if the daemon logs this message, run as root: chown -R --reference=%1$s %1$s"
-                .formatted(confDir));
-        return new KeyState(newestEntry(key), Optional.of(Drift.UNREADABLE));
-      }
-    }
-    return repair(key);
-  }
-
-  /** Returns the state of a key after completing an interrupted update. */
-  private KeyState repair(Key key) throws InterruptedException {
-    lock.acquire();
-    try {
-      KeyState state = complete(key, read(key));
-      reported.remove(key);
-      return state;
-    } catch (StoreException e) {
-      report(
-          key, files.name(files.file(key)) + " does not match its history file: " + e.getMessage());
-      return new KeyState(newestEntry(key), Optional.of(Drift.BEHIND));
-    } finally {
-      lock.release();
-    }
-  }
-
-  private void report(Key key, String problem) {
-    boolean isNew = !reported.containsValue(problem); // One problem can concern all keys.
-    if (reported.putIfAbsent(key, problem) == null && isNew) {
-      notices.accept(problem);
-    }
-  }
-
-  private Optional<Entry> newestEntry(Key key) {
-    try {
-      return files.readRecord(key).map(KeyHistoryFile::newest);
-    } catch (BrokenException | StoreException e) {
-      return Optional.empty(); // Reported already.
-    }
-  }
-
-  // The following methods need the lock.
-
-  /**
-   * Reads a key. A history file that cannot be read is renamed, reported and treated as missing.
-   */
-  StoredKey read(Key key) {
-    Optional<KeyHistoryFile> record = Optional.empty();
-    try {
-      record = files.readRecord(key);
-      if (record.isEmpty()) {
-        record = files.readSetAside(key);
-        if (record.isPresent()) {
-          files.restoreSetAside(key);
-          files.sync();
-          if (!reportedRestoredHistory) {
-            notices.accept(
-                "restored the history files that another version of serf-handler had renamed to *.broken");
-          }
-          reportedRestoredHistory = true;
-        }
-      }
-    } catch (BrokenException e) {
-      setAside(key, e);
-    }
-    return stored(key, record);
-  }
-
-  /**
-   * Reads a key's value file, and looks for a staged version only if the file does not contain the
-   * published version.
-   */
-  private StoredKey shown(Key key, Optional<KeyHistoryFile> record) {
-    VisibleFile file = files.readFile(key);
-    boolean isPublished =
-        record.isPresent()
-            && file.update().isPresent()
-            && file.update().get().version().equals(record.get().newest().version());
-    return new StoredKey(
-        record, file, isPublished ? Optional.empty() : files.readStaged(key, record));
-  }
-
-  private StoredKey stored(Key key, Optional<KeyHistoryFile> record) {
-    return new StoredKey(record, files.readFile(key), files.readStaged(key, record));
-  }
-
-  /**
-   * Reverts edits to a value file and keeps a copy of the edited file.
-   *
-   * @param next the version that replaces the file, for the message
-   * @return a message; empty if the file was not edited
-   */
-  Optional<String> restoreEdited(Key key, StoredKey stored, Version next) {
-    if (!stored.isEdited()) {
-      return Optional.empty();
-    }
-    files.keepEdited(key, stored.file().start());
-    files.sync();
-    boolean unused = writeFile(key, stored);
-    return Optional.of(
-        stored
-            .file()
-            .replaced(
-                files.name(files.file(key)), " was edited", next, files.name(files.edited(key))));
-  }
-
-  /**
-   * Completes an update that a crash interrupted, by writing the value file from the history file.
-   */
-  KeyState complete(Key key, StoredKey stored) {
-    KeyState state = stored.state();
-    if (!state.drift().equals(BEHIND)) {
-      return state;
-    }
-    if (!writeFile(key, stored)) {
-      return new StoredKey(Optional.empty(), stored.file(), Optional.empty()).state();
-    }
-    Version version = stored.shown();
-    boolean isRemoved = version == null || version.deleted();
-    notices.accept(
-        files.name(files.file(key))
-            + (stored.file().isPresent()
-                ? " had not yet been " + (version == null ? "removed" : "updated to " + version)
-                : " was missing")
-            + ", probably after a crash; "
-            + (isRemoved ? "removed" : "rewritten as " + version)
-            + " according to its history file");
-    return new StoredKey(stored.record(), files.readFile(key), stored.staging()).state();
-  }
-
-  /**
-   * Writes or removes the value file according to the staged version or the history file. Returns
-   * false if the content cannot be read.
-   */
-  boolean writeFile(Key key, StoredKey stored) {
-    Version version = stored.shown();
-    try {
-      if (version == null) {
-        files.removeFile(key);
-      } else {
-        Optional<JsonObject> content =
-            stored.isStaged()
-                ? stored.staging().orElseThrow().content()
-                : content(stored.record(), version);
-        files.writeFile(
-            key, Update.of(key, version.number(), content).fileBytes(), stored.access());
-      }
-      files.sync();
-      return true;
-    } catch (BrokenException | RejectedException e) {
-      setAside(key, e);
-      return false;
-    }
-  }
-
-  private void setAside(Key key, Exception reason) {
-    Path broken = files.setRecordAside(key);
-    files.sync();
-    notices.accept(
-        "%s is corrupt (%s); renamed it to %s, and using %s as it is"
-            .formatted(
-                files.name(files.record(key)),
-                reason.getMessage(),
-                files.name(broken),
-                files.name(files.file(key))));
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.github.serfhandler.config;
 
-import io.github.serfhandler.config.ConfigStore.StoredKey;
 import io.github.serfhandler.files.FileStore;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -40,7 +39,7 @@ final class KeyEraser {
    */
   void erase(boolean isRecheck, Runnable otherCopies) {
     files.check(key);
-    StoredKey stored = store.read(key);
+    StoredKey stored = store.recovery().read(key);
     Version newest = stored.version();
     long last = newest == null ? -1 : newest.number();
     boolean searches = files.readPurged(key) < number || (isRecheck && last <= number);
@@ -80,7 +79,7 @@ final class KeyEraser {
             : !Objects.equals(shown, stored.file().update().map(Update::version).orElse(null));
     // The value file goes first. Without its version in the history, it would count as edited.
     String access = FileStore.access(files.file(key));
-    boolean isIntact = !rewrites || store.writeFile(key, next);
+    boolean isIntact = !rewrites || store.recovery().writeFile(key, next);
     if (isIntact
         && record.isPresent()
         && !record.get().entries().equals(stored.record().orElseThrow().entries())) {

@@ -1,30 +1,20 @@
 package io.github.serfhandler.config;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
-import io.github.serfhandler.config.ConfigStore.Drift;
-import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
-import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.schedule.Trigger;
-import io.github.serfhandler.util.Sha256;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -37,11 +27,8 @@ import org.jspecify.annotations.Nullable;
  * applying an update can take as long as that program.
  */
 public final class Replica {
-  private static final int DIGEST_DIGITS = 16;
-  private static final int MAX_REJECTED = 1000;
   private static final String CANNOT_FETCH =
       "the value is too large for gossip, and this process cannot fetch it from peers; run serf-handler agent with peer.secret_file and config.sync on";
-  private static final Optional<Drift> UNREADABLE = Optional.of(Drift.UNREADABLE);
 
   /**
    * Receives the events of a replica. Methods are called on the thread that caused the event,
@@ -181,6 +168,7 @@ public final class Replica {
   private final ConfigStore store;
   private final Trust trust;
   private final Purges purges;
+  private final Rejections rejected = new Rejections();
   private final UpdateValidator validator;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> kept = ConcurrentHashMap.newKeySet();
@@ -190,21 +178,6 @@ public final class Replica {
   private volatile Collection<Announcement> fetches = List.of();
   private volatile Effects effects = (key, timeout) -> "";
   private volatile Rollouts rollouts = (payload, self) -> new byte[0];
-
-  /**
-   * The newest version of each key that the validator rejected or that this process cannot fetch.
-   * The oldest entries are evicted.
-   */
-  @GuardedBy("rejected")
-  private final Map<Key, Rejection> rejected = new LinkedHashMap<>();
-
-  /**
-   * The last version that lacked a valid signature. Any member can send one, so it neither replaces
-   * another rejection nor affects the status of a product.
-   */
-  private volatile Map.@Nullable Entry<Key, Rejection> distrusted;
-
-  private final Trigger newRejections = new Trigger();
 
   /**
    * A newer version that this node has rejected or failed to obtain.
@@ -420,8 +393,8 @@ public final class Replica {
    * version. Each occurrence yields a new object, so identity shows whether it was received again.
    */
   public Optional<Map.Entry<Key, Rejection>> distrusted() {
-    newRejections.track();
-    return Optional.ofNullable(distrusted);
+    rejected.track();
+    return Optional.ofNullable(rejected.distrusted());
   }
 
   /** Verifies a version's signature and returns the signer; see {@link Trust#check}. */
@@ -429,8 +402,8 @@ public final class Replica {
     try {
       return trust.check(key, version, signature);
     } catch (RejectedException e) {
-      distrusted = Map.entry(key, new Rejection(version.number(), e.reason(), false));
-      newRejections.fire();
+      rejected.distrust(key, new Rejection(version.number(), e.reason(), false));
+
       throw e;
     }
   }
@@ -448,7 +421,7 @@ public final class Replica {
     if (history.isEmpty() || update.replaces(history.get(0))) {
       Optional<String> reason = validator.rejection(update);
       if (reason.isPresent()) {
-        remember(key, new Rejection(update.version().number(), reason.get(), true));
+        rejected.remember(key, new Rejection(update.version().number(), reason.get(), true));
         for (Listener listener : listeners) {
           listener.rejected(key, update.version(), reason.get());
         }
@@ -469,10 +442,8 @@ public final class Replica {
    * have stored them, or newer versions, in the meantime.
    */
   public Map<Key, Rejection> rejections() {
-    newRejections.track();
-    synchronized (rejected) {
-      return Map.copyOf(rejected);
-    }
+    rejected.track();
+    return Map.copyOf(rejected.all());
   }
 
   /** Returns the highest number of a key that this node has seen but not stored; -1 for none. */
@@ -483,22 +454,8 @@ public final class Replica {
             .mapToLong(one -> one.version().number())
             .max()
             .orElse(-1);
-    synchronized (rejected) {
-      Rejection rejection = rejected.get(key);
-      return rejection == null ? fetched : Math.max(fetched, rejection.number);
-    }
-  }
-
-  private void remember(Key key, Rejection rejection) {
-    synchronized (rejected) {
-      Rejection before = rejected.remove(key);
-      boolean isOlder = before != null && before.number > rejection.number;
-      rejected.put(key, isOlder ? before : rejection);
-      if (rejected.size() > MAX_REJECTED) {
-        rejected.remove(rejected.keySet().iterator().next());
-      }
-    }
-    newRejections.fire();
+    Rejection rejection = rejected.of(key);
+    return rejection == null ? fetched : Math.max(fetched, rejection.number);
   }
 
   private void applied(Update update, UpdateResult result) {
@@ -508,18 +465,7 @@ public final class Replica {
       }
       return;
     }
-    synchronized (rejected) {
-      Rejection rejection = rejected.get(update.key());
-      if (rejection != null && rejection.number <= update.version().number()) {
-        rejected.remove(update.key());
-      }
-    }
-    Map.Entry<Key, Rejection> untrusted = distrusted;
-    if (untrusted != null
-        && untrusted.getKey().equals(update.key())
-        && untrusted.getValue().number <= update.version().number()) {
-      distrusted = null;
-    }
+    rejected.stored(update.key(), update.version().number());
     if (result.result() == UpdateResult.Result.RENEWED) {
       renewed(update.key(), update.version());
     } else if (result.changed()) {
@@ -664,13 +610,8 @@ public final class Replica {
     if (history.isEmpty()) {
       return true;
     }
-    try {
-      Entry newest = history.get(0);
-      Optional<String> unused = trust.check(key, newest.version(), newest.signature());
-      return true;
-    } catch (RejectedException e) {
-      return false;
-    }
+    Entry newest = history.get(0);
+    return trust.accepts(key, newest.version(), newest.signature());
   }
 
   /**
@@ -726,7 +667,7 @@ public final class Replica {
       fetched |= listener.announced(announcement);
     }
     if (!fetched) {
-      remember(key, new Rejection(version.number(), CANNOT_FETCH, true));
+      rejected.remember(key, new Rejection(version.number(), CANNOT_FETCH, true));
       throw new RejectedException(CANNOT_FETCH);
     }
     return Optional.empty();
@@ -755,7 +696,7 @@ public final class Replica {
    * @param reason one line without configuration values
    */
   public void missed(Key key, Version version, String reason) {
-    remember(key, new Rejection(version.number(), reason, false));
+    rejected.remember(key, new Rejection(version.number(), reason, false));
   }
 
   /**
@@ -780,136 +721,24 @@ public final class Replica {
    */
   public Optional<ConfigStatus> status(String subject, Set<String> products)
       throws InterruptedException {
+    StatusReader reader = new StatusReader(store, index, rejected, fetches, effects);
     List<ProductStatus> rows = new ArrayList<>();
     Optional<KeyStatus> status = Optional.empty();
     boolean isRolling = false;
     if (subject.isEmpty()) {
       for (String product : new TreeSet<>(products)) {
-        rows.add(status(product));
+        rows.add(reader.ofProduct(product));
       }
     } else if (products.contains(subject)) {
-      rows.add(status(subject));
+      rows.add(reader.ofProduct(subject));
     } else if (subject.contains("/") && products.contains(Key.parse(subject).product())) {
       Key key = Key.parse(subject);
-      status = status(key);
+      status = reader.ofKey(key);
       isRolling = requiresRollout(key);
     } else {
       return Optional.empty();
     }
     return Optional.of(new ConfigStatus(rows, false, status, trust.cluster(), isRolling));
-  }
-
-  private Optional<KeyStatus> status(Key key) throws InterruptedException {
-    Rejection rejection;
-    synchronized (rejected) {
-      rejection = rejected.get(key);
-    }
-    Map.Entry<Key, Rejection> unsigned = distrusted;
-    if (rejection == null && unsigned != null && unsigned.getKey().equals(key)) {
-      rejection = unsigned.getValue();
-    }
-    List<Announcement> fetched = fetches.stream().filter(one -> one.key().equals(key)).toList();
-    KeyState state = store.state(key);
-    // The version in a value file without a history file is reported too, because the next update
-    // must exceed it.
-    boolean isKnown = state.newest().isPresent() || state.drift().equals(UNREADABLE);
-    Optional<Version> version = isKnown ? state.version() : store.newest(key);
-    for (Announcement one : fetched) {
-      long number = one.version().number();
-      if (rejection == null || !rejection.isFinal || rejection.number < number) {
-        rejection = new Rejection(number, ConfigStatus.FETCHING, false);
-      }
-    }
-    if (!isKnown && version.isEmpty() && rejection == null) {
-      return Optional.empty();
-    }
-    if (rejection != null && !rejection.isNewerThan(version)) {
-      rejection = null;
-    }
-    boolean isMissing = version.isEmpty() && rejection != null && !rejection.isFinal;
-    String pending = rejection == null ? pending(key, Duration.ZERO) : "";
-    return Optional.of(
-        new KeyStatus(
-            version,
-            isMissing ? ConfigStatus.MISSING : ConfigStatus.word(state.drift(), state.staged()),
-            rejection == null || !rejection.isFinal
-                ? Optional.empty()
-                : Optional.of(rejection.number),
-            state.newest().isPresent() ? state.newest().get().signature() : Optional.empty(),
-            state.newest().isPresent() && state.newest().get().isFromStore(),
-            state.newest().isPresent() ? store.storedMillis(key) : 0,
-            rejection == null ? pending : rejection.reason,
-            state.newest().map(Entry::order),
-            store.recentlyRolledBack(key).map(StagedVersion::version).map(Version::number),
-            store.previous(key).map(Version::number),
-            !pending.isEmpty() && !effects.isStuck(key)));
-  }
-
-  private ProductStatus status(String product) throws InterruptedException {
-    int keys = 0;
-    int drifted = 0;
-    int unreadable = 0;
-    long versions = 0;
-    MessageDigest digest = Sha256.digest();
-    SortedMap<String, KeyState> states = states(product);
-    for (Map.Entry<String, KeyState> entry : states.entrySet()) {
-      KeyState state = entry.getValue();
-      boolean isUnreadable = state.drift().equals(UNREADABLE);
-      if (state.newest().isEmpty() && !isUnreadable) {
-        continue; // A file that was never published.
-      }
-      drifted += state.drift().isPresent() ? 1 : 0;
-      unreadable += isUnreadable ? 1 : 0;
-      if (state.newest().isPresent()) {
-        Version version = state.newest().get().version();
-        keys += version.deleted() || NodeMetadata.isKey(entry.getKey()) ? 0 : 1;
-        versions = Math.min(Version.MAX_NUMBER, versions + version.number());
-        String line = entry.getKey() + "\n" + version.number() + "\n" + version.sha256() + "\n";
-        digest.update(line.getBytes(StandardCharsets.US_ASCII));
-      }
-    }
-    String hash = HexFormat.of().formatHex(digest.digest()).substring(0, DIGEST_DIGITS);
-    return new ProductStatus(
-        product, keys, hash, drifted, unreadable, versions, reason(product, states));
-  }
-
-  /**
-   * Returns the first key whose newest version is not in effect on this node, and why; empty if
-   * there is none.
-   */
-  private String reason(String product, Map<String, KeyState> states) throws InterruptedException {
-    Map<Key, Rejection> missing;
-    synchronized (rejected) {
-      missing = new LinkedHashMap<>(rejected);
-    }
-    for (Map.Entry<Key, Rejection> one : missing.entrySet()) {
-      KeyState state = states.get(one.getKey().name());
-      if (one.getKey().product().equals(product)
-          && one.getValue()
-              .isNewerThan(state == null ? Optional.empty() : state.newest().map(Entry::version))) {
-        return "%s version %d: %s"
-            .formatted(one.getKey().name(), one.getValue().number, one.getValue().reason);
-      }
-    }
-    for (String name : states.keySet()) {
-      String pending = pending(new Key(product, name), Duration.ZERO);
-      if (!pending.isEmpty()) {
-        return name + ": " + pending;
-      }
-    }
-    return "";
-  }
-
-  private SortedMap<String, KeyState> states(String product) throws InterruptedException {
-    ConfigIndex known = index;
-    if (known == null) {
-      return store.states(product);
-    }
-    String problem = known.problem(product);
-    if (!problem.isEmpty()) {
-      throw new RejectedException(problem);
-    }
-    return known.keys(product);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.config.ConfigStore.KeyState;
-import io.github.serfhandler.config.ConfigStore.StoredKey;
 import io.github.serfhandler.files.StoreException;
 import java.util.Optional;
 
@@ -14,11 +13,11 @@ import java.util.Optional;
  * replicated to other nodes.
  */
 final class Staging {
-  private final ConfigStore store;
+  private final KeyRecovery recovery;
   private final ConfigFiles files;
 
-  Staging(ConfigStore store, ConfigFiles files) {
-    this.store = store;
+  Staging(KeyRecovery recovery, ConfigFiles files) {
+    this.recovery = recovery;
     this.files = files;
   }
 
@@ -30,7 +29,7 @@ final class Staging {
   Optional<String> stage(Update update, StagedVersion staged) {
     Key key = update.key();
     files.check(key);
-    StoredKey stored = store.read(key);
+    StoredKey stored = recovery.read(key);
     Version published = stored.record().map(record -> record.newest().version()).orElse(null);
     if (published != null && published.number() >= staged.version().number()) {
       throw new RejectedException("the node already has " + published);
@@ -42,7 +41,7 @@ final class Staging {
     }
     byte[] bytes = update.fileBytes();
     files.prepareFile(key);
-    Optional<String> notice = store.restoreEdited(key, stored, staged.version());
+    Optional<String> notice = recovery.restoreEdited(key, stored, staged.version());
     files.writeStaged(key, new StagingFile(staged, update.content()));
     files.sync();
     try {
@@ -63,9 +62,9 @@ final class Staging {
    * @return false if no version was staged
    */
   boolean rollBack(Key key, String fault) {
-    StoredKey stored = store.read(key);
+    StoredKey stored = recovery.read(key);
     if (!stored.isStaged()) {
-      KeyState unused = store.complete(key, stored);
+      KeyState unused = recovery.complete(key, stored);
       return false;
     }
     if (stored.isEdited()) {
@@ -75,7 +74,7 @@ final class Staging {
     files.writeStaged(key, returned);
     files.sync();
     StoredKey next = new StoredKey(stored.record(), stored.file(), Optional.of(returned));
-    boolean unused = store.writeFile(key, next);
+    boolean unused = recovery.writeFile(key, next);
     return true;
   }
 }

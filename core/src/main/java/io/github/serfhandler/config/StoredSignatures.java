@@ -105,6 +105,7 @@ public final class StoredSignatures {
    *
    * @throws RejectedException if this node does not trust one of the signatures
    */
+  @SuppressWarnings("try") // The body does not reference the lock.
   public void replace(List<Signed> versions) throws InterruptedException {
     Map<Signed, Optional<String>> signers = new LinkedHashMap<>();
     for (Signed one : versions) {
@@ -119,19 +120,16 @@ public final class StoredSignatures {
         }
       }
     }
-    lock.acquire();
-    try {
+    try (ConfigLock held = lock.acquire()) {
       List<Deletion> archived = new ArrayList<>();
       signers.forEach((one, signer) -> write(one, signer, archived));
       files.sync();
       files.archive().add(archived);
-    } finally {
-      lock.release();
     }
   }
 
   private void write(Signed one, Optional<String> signer, List<Deletion> archived) {
-    Optional<KeyHistoryFile> record = replica.store().read(one.key).record();
+    Optional<KeyHistoryFile> record = replica.store().recovery().read(one.key).record();
     Entry old =
         record.map(KeyHistoryFile::newest).or(() -> files.archive().find(one.key)).orElse(null);
     if (old == null

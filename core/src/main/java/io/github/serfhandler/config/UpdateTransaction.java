@@ -1,6 +1,5 @@
 package io.github.serfhandler.config;
 
-import io.github.serfhandler.config.ConfigStore.StoredKey;
 import io.github.serfhandler.config.UpdateResult.Result;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.files.FileStore;
@@ -84,7 +83,7 @@ final class UpdateTransaction {
     byte[] content = update.content().isPresent() ? update.content().get().line() : NOTHING;
     Entry entry = entry(update, origin, content);
     files.check(key);
-    StoredKey stored = store.read(key);
+    StoredKey stored = store.recovery().read(key);
     Optional<KeyHistoryFile> record = stored.record();
     if (record.isEmpty() && isOldDeletion(update)) {
       return;
@@ -99,7 +98,7 @@ final class UpdateTransaction {
     Optional<String> notice = conflict(update, version, isNewer);
     if (version != null && !isNewer) {
       if (record.isPresent()) {
-        ConfigStore.KeyState unused = store.complete(key, stored);
+        ConfigStore.KeyState unused = store.recovery().complete(key, stored);
         // Adopt the unmanaged value file by giving it a history file.
       } else if (update.version().equals(version)) {
         store.limit().add(key, this);
@@ -118,7 +117,7 @@ final class UpdateTransaction {
     }
     Optional<String> kept =
         record.isPresent()
-            ? store.restoreEdited(key, stored, update.version())
+            ? store.recovery().restoreEdited(key, stored, update.version())
             : backUpUnmanaged(update, bytes, file);
     if (kept.isPresent()) {
       notice = Optional.of(notice.isPresent() ? notice.get() + "; " + kept.get() : kept.get());

@@ -90,23 +90,12 @@ public final class SharedThreads {
 
     /** Schedules a step after the given delay, unless one is due earlier. */
     void schedule(long nanos) {
-      synchronized (SharedThreads.this) {
-        long time = System.nanoTime() + Math.min(nanos, MAX_WAIT);
-        due = time - due < 0 ? time : due;
-        if (!isRunning) {
-          wakeBy(due);
-        }
-      }
+      scheduleJob(this, nanos);
     }
 
     /** Runs no further step. */
     void cancel() {
-      synchronized (SharedThreads.this) {
-        isCancelled = true;
-        if (!isRunning) {
-          remove(this);
-        }
-      }
+      cancelJob(this);
     }
 
     /**
@@ -122,10 +111,7 @@ public final class SharedThreads {
 
     /** Marks the running step as slow, so that other steps can start immediately. */
     void markSlow() {
-      synchronized (SharedThreads.this) {
-        quickUntil = System.nanoTime();
-        SharedThreads.this.notify();
-      }
+      markJobSlow(this);
     }
   }
 
@@ -164,6 +150,26 @@ public final class SharedThreads {
     if (!jobs.isEmpty() && threads.isEmpty()) {
       addThread();
     }
+  }
+
+  private synchronized void scheduleJob(Job job, long nanos) {
+    long time = System.nanoTime() + Math.min(nanos, MAX_WAIT);
+    job.due = time - job.due < 0 ? time : job.due;
+    if (!job.isRunning) {
+      wakeBy(job.due);
+    }
+  }
+
+  private synchronized void cancelJob(Job job) {
+    job.isCancelled = true;
+    if (!job.isRunning) {
+      remove(job);
+    }
+  }
+
+  private synchronized void markJobSlow(Job job) {
+    job.quickUntil = System.nanoTime();
+    notify();
   }
 
   /** Makes sure that an idle thread, if there is one, examines the jobs by this time. */

@@ -44,7 +44,7 @@ final class ConfigProbe {
     lock.acquire();
     System.out.println("started");
     int end = System.in.read();
-    lock.release();
+    lock.close();
     System.out.println("released " + end);
   }
 

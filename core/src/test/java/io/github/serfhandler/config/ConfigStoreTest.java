@@ -355,7 +355,7 @@ class ConfigStoreTest {
       other.start();
       other.join();
     } finally {
-      lock.release();
+      lock.close();
     }
     assertThat(failure.get())
         .isInstanceOf(StoreException.class)

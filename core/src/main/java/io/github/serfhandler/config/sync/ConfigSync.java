@@ -1,6 +1,5 @@
 package io.github.serfhandler.config.sync;
 
-import static io.github.serfhandler.config.ConfigStore.Drift.UNMANAGED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
@@ -15,7 +14,6 @@ import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
@@ -112,6 +110,7 @@ public final class ConfigSync
   private final PeerPortTag tag;
   private final UnsubscribedProducts leftProducts;
   private final ConfigProblems faults;
+  private final ChangeNotifier notifier;
   private final LongSupplier nanoTime;
   private final Logger log;
   private final WorkerThread worker = WorkerThread.shared();
@@ -178,6 +177,7 @@ public final class ConfigSync
     this.nanoTime = nanoTime;
     this.log = log;
     this.index = index;
+    this.notifier = new ChangeNotifier(replica, index, log);
     PeerSecret secret = settings.secret().orElse(null);
     this.tag = new PeerPortTag(client, isTagSetWithServices, nanoTime.getAsLong(), log);
     this.faults = new ConfigProblems(replica, index, tag::problem, nanoTime);
@@ -273,9 +273,7 @@ public final class ConfigSync
     Member local = self;
     if (fetcher != null) {
       fetcher.members(
-          result.members(),
-          result.agentName(),
-          server == null ? "" : Integer.toString(server.address().getPort()));
+          result.members(), result.agentName(), tags().getOrDefault(PeerFetcher.TAG, ""));
     }
     worker.start("config-sync", this::step, log);
     if (!enqueue(() -> onPass(result.snapshot(), local, nodes, healed))) {
@@ -517,7 +515,7 @@ public final class ConfigSync
     for (ConfigIndex.Change change : refreshed.changes()) {
       handle(() -> apply(change, !readBefore.contains(change.key().product()), now));
     }
-    refreshed.rewritten().forEach(this::rewritten);
+    refreshed.rewritten().forEach(notifier::rewritten);
     Set<String> found = Set.copyOf(refreshed.problems());
     for (String problem : found) {
       log.log(loggedProblems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
@@ -571,38 +569,7 @@ public final class ConfigSync
 
   /** Adds the metrics of the configuration. */
   public void collect(MetricSink sink) {
-    sink.gauge(
-        "serf_handler_config_keys_max",
-        "Maximum number of published keys that this node stores.",
-        replica.store().limit().max());
-    outOfSync.forEach(
-        (product, isOutOfSync) -> {
-          int keys = 0;
-          int different = 0;
-          for (KeyState state : index.keys(product).values()) {
-            Optional<Version> version = state.version();
-            keys += version.isPresent() && !version.get().deleted() ? 1 : 0;
-            different += state.drift().isPresent() && state.drift().get() != UNMANAGED ? 1 : 0;
-          }
-          sink.gauge(
-              "serf_handler_config_keys",
-              "Number of published configuration keys.",
-              keys,
-              "product",
-              product);
-          sink.gauge(
-              "serf_handler_config_keys_different",
-              "Number of keys whose file differs from the published version.",
-              different,
-              "product",
-              product);
-          sink.gauge(
-              "serf_handler_config_out_of_sync",
-              "Whether the last comparison with other nodes found a difference (1) or none (0).",
-              isOutOfSync ? 1 : 0,
-              "product",
-              product);
-        });
+    ConfigMetrics.collect(index, outOfSync, sink);
   }
 
   private void refresh(Key key) throws InterruptedException {
@@ -631,84 +598,15 @@ public final class ConfigSync
         catchUp.advanced(product);
       }
       antiEntropy.stored(product, key, revision.get(), now);
-      antiEntropy.storedOrder(product, key, revision.get(), order(change.now()), now);
+      antiEntropy.storedOrder(
+          product, key, revision.get(), ChangeNotifier.order(change.now()), now);
     } else {
       antiEntropy.removed(product, key, now);
       replica.removed(change.key());
     }
-    Optional<Version> before = written(change.before());
-    Optional<Version> written = written(change.now());
-    boolean isEdited = isEdited(change.now());
-    boolean isOther =
-        !order(change.before()).equals(order(change.now()))
-            || (isEdited(change.before()) && !isEdited);
-    if (isEdited) {
-      replica.edited(change.key());
-    } else if (written.isPresent() && (isOther || !written.equals(before)) && !isInitial) {
-      if (before.isPresent() && !isOther && written.get().hasContentOf(before.get())) {
-        replica.renewed(change.key(), written.get());
-      } else {
-        replica.changed(change.key(), written.get(), order(change.now()));
-      }
-    }
-    Optional<Drift> drift = change.now().flatMap(KeyState::drift);
+    notifier.changed(change, isInitial);
     faults.stored(change.key(), change.now().flatMap(KeyState::newest), isInitial);
     faults.changed(change.key(), change.now());
-    Optional<Drift> earlier = change.before().flatMap(KeyState::drift);
-    boolean wasStaged = earlier.equals(Optional.of(Drift.TRYING)) && drift.isEmpty();
-    if (change.now().isPresent() && !drift.equals(earlier) && !wasStaged) {
-      logDrift(product + " " + key, product + "/" + key + ".json", drift);
-    }
-  }
-
-  /**
-   * Handles an edit that was reverted before it was detected. A program may have read the edited
-   * file.
-   */
-  private void rewritten(Key key) {
-    KeyState state = index.keys(key.product()).get(key.name());
-    if (state != null && state.newest().isPresent() && state.drift().isEmpty()) {
-      Optional<KeyState> now = Optional.of(state);
-      logDrift("", key + ".json", Optional.empty());
-      replica.edited(key);
-      replica.changed(key, state.newest().get().version(), order(now));
-    }
-  }
-
-  private static boolean isEdited(Optional<KeyState> state) {
-    Optional<Drift> drift = state.flatMap(KeyState::drift);
-    return drift.equals(Optional.of(Drift.EDITED)) || drift.equals(Optional.of(Drift.BROKEN));
-  }
-
-  private static String order(Optional<KeyState> state) {
-    return state.flatMap(KeyState::newest).map(Entry::order).orElse("");
-  }
-
-  /** Returns the newest version, unless the file could not be written yet. */
-  private static Optional<Version> written(Optional<KeyState> state) {
-    return state
-        .filter(s -> !s.drift().equals(Optional.of(Drift.BEHIND)))
-        .flatMap(KeyState::version);
-  }
-
-  private void logDrift(String arguments, String file, Optional<Drift> drift) {
-    if (drift.isEmpty()) {
-      log.log(Level.INFO, file + " matches the published version again");
-      return;
-    }
-    String fix =
-        "; the file is left as it is. To revert it: serf-handler config restore %1$s. To publish it: serf-handler config publish %1$s FILE"
-            .formatted(arguments);
-    switch (drift.get()) {
-      case EDITED -> log.log(Level.WARNING, file + " was edited by hand" + fix);
-      case BROKEN -> log.log(Level.WARNING, file + " is no longer valid configuration" + fix);
-      case UNMANAGED ->
-          log.log(
-              Level.INFO, file + " was not published; the file is kept until the key is published");
-      case UNREADABLE -> log.log(Level.DEBUG, "cannot read " + file); // The store logs the remedy.
-      case BEHIND -> log.log(Level.WARNING, "cannot write " + file + "; retrying soon");
-      case TRYING -> log.log(Level.DEBUG, file + " holds a staged version");
-    }
   }
 
   /** Compares by digest where possible, because that is much cheaper than a pull. */

@@ -14,6 +14,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -135,11 +136,12 @@ public final class SignatureExchange {
   public static PeerRoute route(
       PeerSecret secret, Replica replica, Optional<PublicKey> signer, BooleanSupplier isReady) {
     MessageCipher cipher = new MessageCipher(secret);
+    Object responding = new Object();
     return (request, client) ->
         cipher.answer(
             request,
             content -> {
-              synchronized (cipher) { // A page can need several MiB of memory.
+              synchronized (responding) { // A page can need several MiB of memory.
                 JsonObject.Builder reply =
                     isReady.getAsBoolean()
                         ? respond(content, replica, signer)
@@ -180,10 +182,7 @@ public final class SignatureExchange {
   }
 
   private static <T> List<T> decode(JsonValue json, String field, Function<String, T> parser) {
-    return json.required(field).asArray().elements().stream()
-        .map(JsonValue::asText)
-        .map(parser)
-        .toList();
+    return Json.toList(json.required(field), text -> parser.apply(text.asText()));
   }
 
   private static String format(Signed one) {

@@ -155,6 +155,10 @@ public final class AgentConnection implements AutoCloseable {
     return next;
   }
 
+  private synchronized @Nullable EventStream currentStream() {
+    return stream;
+  }
+
   /** Discards a stream that has failed. */
   private void drop() {
     EventStream ended;
@@ -400,10 +404,7 @@ public final class AgentConnection implements AutoCloseable {
       if (event == null) {
         return WorkerThread.NEVER;
       }
-      EventStream open;
-      synchronized (AgentConnection.this) {
-        open = stream;
-      }
+      EventStream open = currentStream();
       if (open == null) {
         return RETRY_NANOS; // Handlers need an open stream to send responses.
       }

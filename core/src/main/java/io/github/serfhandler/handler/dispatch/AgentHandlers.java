@@ -247,11 +247,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     // If nothing has changed, reuse the map, so that the queues need not compare members.
     boolean same = members.equals(newest) && result.view().equals(node.pass.view());
     newest = same ? newest : Collections.unmodifiableMap(members);
-    synchronized (node) {
-      // Publish the pass after updating newest, because pending() relies on this order.
-      node.pass = result;
-      node.notifyAll();
-    }
+
+    // Publish the pass after updating newest, because pending() relies on this order.
+    node.update(result);
     List<Handler> handlers = proxy.handlersFor(node.self().roles());
     Map<String, Member> last = finalMembers == null ? newest : finalMembers;
     for (HandlerQueue queue : queues.values()) {
@@ -322,17 +320,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    * @param timeout the longest time to wait
    */
   boolean awaitTags(Map<String, String> tags, Duration timeout) throws InterruptedException {
-    long end = System.nanoTime() + timeout.toNanos();
-    synchronized (node) {
-      while (!node.self().tags().equals(tags)) {
-        long left = end - System.nanoTime();
-        if (left <= 0) {
-          return false;
-        }
-        node.wait(left / 1_000_000 + 1);
-      }
-      return true;
-    }
+    return node.awaitTags(tags, timeout);
   }
 
   /** Returns a test of whether the files have all changes from before this call. Thread-safe. */
@@ -715,6 +703,24 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   /** The local node as of the latest discovery pass. Thread-safe. */
   private final class LiveNode implements LocalNode {
     private volatile PassResult pass = PassResult.NONE;
+
+    synchronized void update(PassResult next) {
+      pass = next;
+      notifyAll();
+    }
+
+    synchronized boolean awaitTags(Map<String, String> tags, Duration timeout)
+        throws InterruptedException {
+      long end = System.nanoTime() + timeout.toNanos();
+      while (!self().tags().equals(tags)) {
+        long left = end - System.nanoTime();
+        if (left <= 0) {
+          return false;
+        }
+        wait(left / 1_000_000 + 1);
+      }
+      return true;
+    }
 
     @Override
     public Self self() {

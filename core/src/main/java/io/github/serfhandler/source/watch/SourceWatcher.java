@@ -128,6 +128,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   private final SourceComparison comparison;
   private final Rechecks rechecks;
+  private final DeletionGuard guard;
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -180,6 +181,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     this.log = new SourceLog(source.name(), log);
     this.checkout = new CheckoutProblem(source.name(), this.log, System::currentTimeMillis);
     this.comparison = new SourceComparison(source, snapshot, replica, broadcaster, settings);
+    this.guard = new DeletionGuard(settings.deletes(), snapshot, this.log);
     this.rechecks = new Rechecks(nanoTime);
     snapshot.keys().forEach(key -> replica.keep(key.product()));
     snapshot.retained().forEach(key -> replica.keep(key.product()));
@@ -324,7 +326,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
                 .filter(entry -> entry.isDeletion() && snapshot.value(entry.key()) != null)
                 .map(SourceEntry::key)
                 .collect(Collectors.toSet());
-        last.keySet().removeAll(retainLost(deleted));
+        last.keySet().removeAll(guard.retainLost(deleted));
       }
       compareWhenCaughtUp(last.values(), this);
       requestStep();
@@ -392,7 +394,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       log.changes.fire();
     }
     if (listing.complete()) {
-      deleteMissing(listing, feed);
+      compareWhenCaughtUp(guard.deletions(listing, feed.present, feed.ignoredFiles), feed);
       Set<String> names = new HashSet<>(feed.skipped);
       feed.present.forEach(key -> names.add(key.toString()));
       log.retain(names::contains);
@@ -407,7 +409,12 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (!isFollowing() || feed.changed > 0) {
       count("listings");
       log.log(
-          Level.INFO, "watching; " + keys(feed.present.size()) + ", " + feed.changed + " changed");
+          Level.INFO,
+          "watching; "
+              + DeletionGuard.keys(feed.present.size())
+              + ", "
+              + feed.changed
+              + " changed");
     }
     if (!isFollowing()) {
       // The key may have been deleted manually before startup.
@@ -421,81 +428,6 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       failures.clear();
       worker.signal();
     }
-  }
-
-  private void deleteMissing(SourceListing listing, Feed feed) throws InterruptedException {
-    Set<Key> missing = new HashSet<>(snapshot.keys());
-    missing.removeAll(feed.present);
-    if (snapshot.isDifferentStore(listing)) {
-      log.log(
-          Level.WARNING,
-          "the source was rebuilt or replaced (revision %d after %d); versions continue above those of the nodes, and %s missing from the source will be kept"
-              .formatted(listing.revision(), snapshot.revision(), keys(missing.size())));
-      missing.forEach(snapshot::remove);
-      snapshot.retained().forEach(snapshot::remove);
-      return;
-    }
-    if (settings.deletes() == DeletePolicy.ALL) {
-      missing.addAll(snapshot.retained());
-    } else {
-      missing.removeAll(retainLost(missing));
-      missing.removeAll(retainMoved(missing, feed));
-    }
-    compareWhenCaughtUp(
-        missing.stream().map(key -> SourceEntry.deleted(key, listing.revision())).toList(), feed);
-  }
-
-  /**
-   * With {@link DeletePolicy#ON}, retains and returns the missing keys that were probably not
-   * deleted on purpose, for example because a volume is not mounted. All missing keys are retained
-   * if there are at least two and they are more than half of all keys. Otherwise, the missing keys
-   * of a product are retained if it had more than two keys and more than half of them are missing.
-   */
-  private Set<Key> retainLost(Set<Key> missing) {
-    if (settings.deletes() != DeletePolicy.ON || missing.size() < 2) {
-      return Set.of();
-    }
-    int before = snapshot.size();
-    boolean isMostOfAll = missing.size() * 2 > before;
-    Set<Key> lost = new HashSet<>();
-    for (List<Key> product :
-        snapshot.keys().stream().collect(Collectors.groupingBy(Key::product)).values()) {
-      List<Key> gone = product.stream().filter(missing::contains).toList();
-      if (isMostOfAll || (product.size() > 2 && gone.size() * 2 > product.size())) {
-        lost.addAll(gone);
-      }
-    }
-    if (!lost.isEmpty()) {
-      lost.forEach(snapshot::retain);
-      log.changes.fire();
-      log.log(
-          Level.WARNING,
-          "%d of %d keys disappeared at once; the nodes keep them. If that is intended, start once with --deletes=all, or use: serf-handler config delete"
-              .formatted(lost.size(), before));
-    }
-    return lost;
-  }
-
-  /**
-   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key
-   * left and whose file has moved to a location that is not read.
-   */
-  private Set<Key> retainMoved(Set<Key> missing, Feed feed) {
-    if (settings.deletes() != DeletePolicy.ON || missing.isEmpty()) {
-      return Set.of();
-    }
-    Set<String> products = feed.present.stream().map(Key::product).collect(Collectors.toSet());
-    Set<Key> moved =
-        missing.stream()
-            .filter(key -> !products.contains(key.product()) && feed.ignoredFiles.hasFileOf(key))
-            .collect(Collectors.toSet());
-    moved.forEach(snapshot::retain);
-    log.changes.fire();
-    return moved;
-  }
-
-  private static String keys(int count) {
-    return count + (count == 1 ? " key" : " keys");
   }
 
   /** Waits until this node knows the other nodes' versions of the entries, and compares them. */

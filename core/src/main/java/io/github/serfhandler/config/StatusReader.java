@@ -1,0 +1,143 @@
+package io.github.serfhandler.config;
+
+import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.ConfigStatus.ProductStatus;
+import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Replica.Rejection;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.util.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the parts of a {@link ConfigStatus} from the state of a {@link Replica}. Used for one
+ * query.
+ *
+ * @param index supplies the keys of products; null to read them from the files
+ * @param fetches the versions that are being fetched
+ */
+record StatusReader(
+    ConfigStore store,
+    @Nullable ConfigIndex index,
+    Rejections rejections,
+    Collection<Announcement> fetches,
+    Replica.Effects effects) {
+  private static final int DIGEST_DIGITS = 16;
+
+  private static final Optional<Drift> UNREADABLE = Optional.of(Drift.UNREADABLE);
+
+  Optional<KeyStatus> ofKey(Key key) throws InterruptedException {
+    Rejection rejection = rejections.of(key);
+    Map.Entry<Key, Rejection> unsigned = rejections.distrusted();
+    if (rejection == null && unsigned != null && unsigned.getKey().equals(key)) {
+      rejection = unsigned.getValue();
+    }
+    List<Announcement> fetched = fetches.stream().filter(one -> one.key().equals(key)).toList();
+    KeyState state = store.state(key);
+    // The version in a value file without a history file is reported too, because the next update
+    // must exceed it.
+    boolean isKnown = state.newest().isPresent() || state.drift().equals(UNREADABLE);
+    Optional<Version> version = isKnown ? state.version() : store.newest(key);
+    for (Announcement one : fetched) {
+      long number = one.version().number();
+      if (rejection == null || !rejection.isFinal() || rejection.number() < number) {
+        rejection = new Rejection(number, ConfigStatus.FETCHING, false);
+      }
+    }
+    if (!isKnown && version.isEmpty() && rejection == null) {
+      return Optional.empty();
+    }
+    if (rejection != null && !rejection.isNewerThan(version)) {
+      rejection = null;
+    }
+    boolean isMissing = version.isEmpty() && rejection != null && !rejection.isFinal();
+    String pending = rejection == null ? effects.await(key, Duration.ZERO) : "";
+    return Optional.of(
+        new KeyStatus(
+            version,
+            isMissing ? ConfigStatus.MISSING : ConfigStatus.word(state.drift(), state.staged()),
+            rejection == null || !rejection.isFinal()
+                ? Optional.empty()
+                : Optional.of(rejection.number()),
+            state.newest().flatMap(Entry::signature),
+            state.newest().isPresent() && state.newest().get().isFromStore(),
+            state.newest().isPresent() ? store.storedMillis(key) : 0,
+            rejection == null ? pending : rejection.reason(),
+            state.newest().map(Entry::order),
+            store.recentlyRolledBack(key).map(StagedVersion::version).map(Version::number),
+            store.previous(key).map(Version::number),
+            !pending.isEmpty() && !effects.isStuck(key)));
+  }
+
+  ProductStatus ofProduct(String product) throws InterruptedException {
+    int keys = 0;
+    int drifted = 0;
+    int unreadable = 0;
+    long versions = 0;
+    MessageDigest digest = Sha256.digest();
+    SortedMap<String, KeyState> states = states(product);
+    for (Map.Entry<String, KeyState> entry : states.entrySet()) {
+      KeyState state = entry.getValue();
+      boolean isUnreadable = state.drift().equals(UNREADABLE);
+      if (state.newest().isEmpty() && !isUnreadable) {
+        continue; // A file that was never published.
+      }
+      drifted += state.drift().isPresent() ? 1 : 0;
+      unreadable += isUnreadable ? 1 : 0;
+      if (state.newest().isPresent()) {
+        Version version = state.newest().get().version();
+        keys += version.deleted() || NodeMetadata.isKey(entry.getKey()) ? 0 : 1;
+        versions = Math.min(Version.MAX_NUMBER, versions + version.number());
+        String line = entry.getKey() + "\n" + version.number() + "\n" + version.sha256() + "\n";
+        digest.update(line.getBytes(StandardCharsets.US_ASCII));
+      }
+    }
+    String hash = HexFormat.of().formatHex(digest.digest()).substring(0, DIGEST_DIGITS);
+    return new ProductStatus(
+        product, keys, hash, drifted, unreadable, versions, reason(product, states));
+  }
+
+  /**
+   * Returns the first key whose newest version is not in effect on this node, and why; empty if
+   * there is none.
+   */
+  private String reason(String product, Map<String, KeyState> states) throws InterruptedException {
+
+    for (Map.Entry<Key, Rejection> one : rejections.all().entrySet()) {
+      KeyState state = states.get(one.getKey().name());
+      if (one.getKey().product().equals(product)
+          && one.getValue()
+              .isNewerThan(state == null ? Optional.empty() : state.newest().map(Entry::version))) {
+        return "%s version %d: %s"
+            .formatted(one.getKey().name(), one.getValue().number(), one.getValue().reason());
+      }
+    }
+    for (String name : states.keySet()) {
+      String pending = effects.await(new Key(product, name), Duration.ZERO);
+      if (!pending.isEmpty()) {
+        return name + ": " + pending;
+      }
+    }
+    return "";
+  }
+
+  private SortedMap<String, KeyState> states(String product) throws InterruptedException {
+    if (index == null) {
+      return store.states(product);
+    }
+    String problem = index.problem(product);
+    if (!problem.isEmpty()) {
+      throw new RejectedException(problem);
+    }
+    return index.keys(product);
+  }
+}
