@@ -367,12 +367,9 @@ class ConfigFiles {
   /** Returns the tombstones of the deleted keys that still have a history file. */
   List<Deletion> deletions() {
     List<Deletion> deletions = new ArrayList<>();
-    for (String product : names(records, "")) {
-      for (String name : namesOfRecords(product)) {
-        Key key = new Key(product, name);
-        if (!Files.exists(file(key), LinkOption.NOFOLLOW_LINKS)) {
-          deletion(key).ifPresent(deletions::add);
-        }
+    for (Key key : keysWith(RECORD)) {
+      if (!Files.exists(file(key), LinkOption.NOFOLLOW_LINKS)) {
+        deletion(key).ifPresent(deletions::add);
       }
     }
     return deletions;

@@ -9,6 +9,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -125,7 +126,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       } else if (format != FORMAT) {
         throw new BrokenException("its format is not " + FORMAT);
       }
-      access = text("access", object);
+      access = Json.text(object, "access");
       for (JsonValue listed : object.required("versions").asArray().elements()) {
         Entry entry = parseEntry(listed.asObject());
         if (!entries.isEmpty()
@@ -158,21 +159,16 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     if (deleted ? size != 0 : size < 2 || size > Update.MAX_FILE_BYTES) {
       throw new BrokenException("a length is invalid");
     }
-    String signature = text("signature", object);
+    String signature = Json.text(object, "signature");
     return new Entry(
-        new Version(object.required("version").asLong(), deleted, text("sha256", object)),
-        text("time", object),
-        text("origin", object),
+        new Version(object.required("version").asLong(), deleted, Json.text(object, "sha256")),
+        Json.text(object, "time"),
+        Json.text(object, "origin"),
         signature.isEmpty() ? Optional.empty() : Optional.of(SignatureFormat.require(signature)),
         (int) size,
-        text("order", object),
+        Json.text(object, "order"),
         Authorship.of(object),
         EarlierSignatures.of(object));
-  }
-
-  private static String text(String name, JsonObject object) {
-    Optional<JsonValue> member = object.member(name);
-    return member.isEmpty() ? "" : member.get().asText();
   }
 
   Entry newest() {

@@ -12,11 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * The file {@code KEY.turn}, which holds a staged version with its content, or a rolled-back
@@ -64,22 +61,11 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
             object.required("from").asText(),
             Json.text(object, "fault"),
             new Baseline(
-                object.member("broken").map(StagingFile::texts).orElse(Set.of()),
-                object.member("instances").map(StagingFile::counts).orElse(Map.of()),
-                object.member("stopped").map(StagingFile::texts).orElse(Set.of())));
+                Set.copyOf(Json.texts(Json.array(object, "broken"))),
+                Json.toMap(
+                    Json.object(object, "instances"), count -> Math.toIntExact(count.asLong())),
+                Set.copyOf(Json.texts(Json.array(object, "stopped")))));
     return Optional.of(new StagingFile(staged, content));
-  }
-
-  private static Set<String> texts(JsonValue array) {
-    return array.asArray().elements().stream()
-        .map(JsonValue::asText)
-        .collect(Collectors.toUnmodifiableSet());
-  }
-
-  private static Map<String, Integer> counts(JsonValue object) {
-    return object.asObject().members().entrySet().stream()
-        .collect(
-            Collectors.toMap(Map.Entry::getKey, one -> Math.toIntExact(one.getValue().asLong())));
   }
 
   byte[] bytes() {
@@ -101,10 +87,7 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
           JsonArray.ofTexts(baseline.broken().stream().sorted().limit(MAX_BROKEN).toList()));
     }
     if (!baseline.instances().isEmpty()) {
-      JsonObject.Builder counts = JsonObject.builder();
-      new TreeMap<>(baseline.instances())
-          .forEach((name, count) -> counts.put(name, count.longValue()));
-      object.put("instances", counts.build());
+      object.put("instances", Json.toObject(baseline.instances(), JsonValue::of));
     }
     if (!baseline.stopped().isEmpty()) {
       object.put("stopped", JsonArray.ofTexts(baseline.stopped().stream().sorted().toList()));

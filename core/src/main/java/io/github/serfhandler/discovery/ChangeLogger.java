@@ -249,9 +249,10 @@ public final class ChangeLogger implements SnapshotListener {
       isUrgent = false;
       status = status();
     }
-    statusDirty = false;
+
     written = clock.instant();
     file.writeStatus(status);
+    statusDirty = !file.isWritten();
   }
 
   private boolean logProblems(List<TagProblem> found) {

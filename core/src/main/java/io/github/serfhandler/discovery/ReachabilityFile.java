@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,16 +49,14 @@ public final class ReachabilityFile {
 
   private Reachability parse(JsonValue json) {
     Instant time = Instant.parse(json.required("time").asText());
-    Map<String, Set<InetSocketAddress>> ejected = new HashMap<>();
-    Json.object(json, "ejected")
-        .members()
-        .forEach((service, list) -> ejected.put(service, endpoints(list)));
+    Map<String, Set<InetSocketAddress>> ejected =
+        Json.toMap(Json.object(json, "ejected"), ReachabilityFile::endpoints);
     return Duration.between(time, clock.instant()).abs().compareTo(MAX_AGE) > 0
         ? Reachability.NONE
         : new Reachability(
             endpoints(json.required("reachable")),
             endpoints(json.required("unreachable")),
-            json.member("failing").map(ReachabilityFile::endpoints).orElse(Set.of()),
+            endpoints(Json.array(json, "failing")),
             ejected);
   }
 
@@ -95,15 +92,14 @@ public final class ReachabilityFile {
     if (results.isUneventful()) {
       file.remove();
     } else {
-      JsonObject.Builder ejected = JsonObject.builder();
-      results.ejected().forEach((service, all) -> ejected.put(service, json(all)));
+
       file.writeStatus(
           JsonObject.builder()
               .put("time", minute.toString())
               .put("reachable", json(results.reachable()))
               .put("unreachable", json(results.unreachable()))
               .put("failing", json(results.failing()))
-              .put("ejected", ejected.build()));
+              .put("ejected", Json.toObject(results.ejected(), ReachabilityFile::json)));
     }
   }
 

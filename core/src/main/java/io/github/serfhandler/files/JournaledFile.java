@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.DiskAccess;
-import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
@@ -15,7 +14,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -270,7 +268,7 @@ public final class JournaledFile {
         write(text.get());
       }
     } catch (StoreException e) {
-      Reactions.pollIn(Duration.ofSeconds(1)); // The failure has been logged.
+      StateFile.scheduleRetry(); // The failure has been logged.
     }
   }
 

@@ -161,8 +161,13 @@ public final class StateFile {
     } catch (StoreException e) {
       log.log(isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
       isFailing = true;
-      Reactions.pollIn(RETRY);
+      scheduleRetry();
     }
+  }
+
+  /** Runs the current task again soon, because it has failed to save its state. */
+  static void scheduleRetry() {
+    Reactions.pollIn(RETRY);
   }
 
   private void writeLatest(boolean synced) {

@@ -10,6 +10,7 @@ import io.github.serfhandler.http.BlockingHttpClient;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.membership.JoinEndpoint.Refusal;
 import io.github.serfhandler.util.Addresses;
@@ -131,10 +132,7 @@ public final class JoinClient {
     List<String> reasons = new ArrayList<>();
     List<InetSocketAddress> all =
         Stream.concat(resolveHosts(reasons).stream(), token.members().stream()).toList();
-    Map<InetSocketAddress, String> unreachable =
-        ConnectProbe.failures(
-            all.stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
-            PortCheck.TIMEOUT);
+    Map<InetSocketAddress, String> unreachable = probe(all);
     List<JoinException> failures = new ArrayList<>();
     List<InetSocketAddress> remaining = new ArrayList<>(all);
     remaining.removeAll(unreachable.keySet());
@@ -231,11 +229,7 @@ public final class JoinClient {
    */
   public List<InetSocketAddress> findMembers(int gossipPort) throws InterruptedException {
     List<InetSocketAddress> all = resolveHosts(new ArrayList<>());
-    all.removeAll(
-        ConnectProbe.failures(
-                all.stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
-                PortCheck.TIMEOUT)
-            .keySet());
+    all.removeAll(probe(all).keySet());
     Collections.shuffle(all);
     List<InetSocketAddress> found = new ArrayList<>();
     for (InetSocketAddress peer : all.subList(0, Math.min(all.size(), JoinToken.MAX_MEMBERS))) {
@@ -251,6 +245,13 @@ public final class JoinClient {
       }
     }
     return found;
+  }
+
+  /** Returns the reason for each address that accepts no connection. */
+  private static Map<InetSocketAddress, String> probe(List<InetSocketAddress> all) {
+    return ConnectProbe.failures(
+        all.stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
+        PortCheck.TIMEOUT);
   }
 
   private static JsonObject.Builder lookupRequest(String name) {
@@ -355,11 +356,7 @@ public final class JoinClient {
         member,
         JsonObject.builder().put("probe", target),
         TIMEOUT,
-        response -> {
-          List<String> ports = new ArrayList<>();
-          response.required("blocked").asArray().forEach(port -> ports.add(port.asText()));
-          return ports;
-        });
+        response -> Json.texts(response.required("blocked")));
   }
 
   /** Asks a member for {@link JoinEndpoint#servicesOf} in its catalog. */

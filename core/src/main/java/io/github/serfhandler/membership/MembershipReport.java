@@ -13,6 +13,7 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.membership.KeyringState.Storage;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,9 +149,7 @@ public record MembershipReport(
 
   private static MembershipReport parse(byte[] response) {
     JsonValue json = JsonValue.parseMessage(response);
-    List<String> absent = new ArrayList<>();
-    json.member("failed")
-        .ifPresent(all -> all.asArray().forEach(name -> absent.add(name.asText())));
+    List<String> absent = Json.texts(Json.array(json, "failed"));
     return new MembershipReport(
         absent, json.member("more").isPresent(), json.member("keyring").map(KeyringState::parse));
   }

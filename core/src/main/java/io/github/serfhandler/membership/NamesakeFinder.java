@@ -9,6 +9,7 @@ import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -138,9 +139,8 @@ public final class NamesakeFinder {
   }
 
   private void respond(String peer) {
-    JsonObject.Builder absent = JsonObject.builder();
-    MembershipReport.absent(known.get()).forEach(absent::put);
-    send(peer, RESPONSE, JsonObject.builder().put("nodes", absent.build()));
+    JsonObject absent = Json.toObject(MembershipReport.absent(known.get()), JsonValue::of);
+    send(peer, RESPONSE, JsonObject.builder().put("nodes", absent));
   }
 
   private void send(String peer, String topic, JsonObject.Builder body) {

@@ -4,6 +4,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,7 +12,6 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The name, address and hardware with which a node last ran in its cluster. Immutable. It is saved
@@ -94,9 +94,7 @@ public record NodeIdentity(
     return new NodeIdentity(
         json.required("name").asText(),
         parseAddress(json),
-        json.required("hardware").asArray().elements().stream()
-            .map(JsonValue::asText)
-            .collect(Collectors.toSet()),
+        Set.copyOf(Json.texts(json.required("hardware"))),
         json.required("joined").asBoolean(),
         json.member("origin")
             .map(

@@ -4,9 +4,9 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -248,11 +248,7 @@ public record Problem(
    * @throws DateTimeException if the time is invalid
    */
   public static Problem parse(JsonValue json) {
-    List<String> nodes = new ArrayList<>();
-    json.required("nodes").asArray().forEach(node -> nodes.add(node.asText()));
-    List<String> instances = new ArrayList<>();
-    json.member("instances")
-        .ifPresent(all -> all.asArray().forEach(one -> instances.add(one.asText())));
+
     String since = json.required("since").asText();
     return new Problem(
         Severity.valueOf(json.required("severity").asText().toUpperCase(Locale.ROOT)),
@@ -261,10 +257,10 @@ public record Problem(
         json.required("reason").asText(),
         json.required("remedy").asText(),
         json.required("about").asText(),
-        nodes,
+        Json.texts(json.required("nodes")),
         since.isEmpty() ? 0 : Instant.parse(since).toEpochMilli(),
         json.member("code").map(word -> ProblemCode.of(word.asText())).orElse(ProblemCode.OTHER),
-        instances);
+        Json.texts(Json.array(json, "instances")));
   }
 
   /** Returns one line with the nodes, the text, the reason and the remedy. */

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * The information about this node that the daemon provides to the {@code run} command, in the file
@@ -60,10 +59,9 @@ record NodeInfo(
   }
 
   String text() {
-    JsonObject.Builder parts = JsonObject.builder();
-    slots.forEach(parts::put);
+
     return JsonObject.builder()
-            .put("slots", parts.build())
+            .put("slots", Json.toObject(slots, JsonValue::of))
             .put("turns", JsonArray.ofTexts(List.copyOf(rollingKeys)))
             .put("own", JsonArray.ofTexts(List.copyOf(localServices)))
             .put("paused", isPaused)
@@ -85,19 +83,10 @@ record NodeInfo(
   }
 
   private static NodeInfo parse(JsonValue json) {
-    Map<String, Long> slots = new TreeMap<>();
-    json.required("slots")
-        .asObject()
-        .members()
-        .forEach((product, part) -> slots.put(product, part.asLong()));
     return new NodeInfo(
-        slots,
-        texts(json.required("turns")),
-        texts(json.required("own")),
+        Json.toMap(json.required("slots"), JsonValue::asLong),
+        Set.copyOf(Json.texts(json.required("turns"))),
+        Set.copyOf(Json.texts(json.required("own"))),
         Json.isTrue(json, "paused"));
-  }
-
-  private static Set<String> texts(JsonValue array) {
-    return array.asArray().elements().stream().map(JsonValue::asText).collect(Collectors.toSet());
   }
 }

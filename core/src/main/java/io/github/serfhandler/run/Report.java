@@ -11,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * The status of a supervised program, which the {@code run} command reports to the daemon.
@@ -45,11 +44,10 @@ record Report(
   }
 
   byte[] bytes() {
-    JsonObject.Builder numbers = JsonObject.builder();
-    versions.forEach(numbers::put);
+
     return JsonObject.builder()
         .put("program", program)
-        .put("versions", numbers.build())
+        .put("versions", Json.toObject(versions, JsonValue::of))
         .put("reason", reason)
         .put("failure", isFailure)
         .put("out_of_memory", isOom)
@@ -63,15 +61,11 @@ record Report(
     file.read(bytes, 0);
     try {
       JsonValue json = JsonValue.parse(bytes.array());
-      Map<String, Long> versions = new TreeMap<>();
-      json.required("versions")
-          .asObject()
-          .members()
-          .forEach((key, number) -> versions.put(key, number.asLong()));
+
       return Optional.of(
           new Report(
               json.required("program").asText(),
-              versions,
+              Json.toMap(json.required("versions"), JsonValue::asLong),
               json.required("reason").asText(),
               json.required("failure").asBoolean(),
               Json.isTrue(json, "out_of_memory")));

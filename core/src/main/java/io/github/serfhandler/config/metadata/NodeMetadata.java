@@ -8,6 +8,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Sha256;
 import java.net.InetAddress;
@@ -93,12 +94,11 @@ public record NodeMetadata(
 
   /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
-    JsonObject.Builder byId = JsonObject.builder();
-    instances.forEach((instanceId, instance) -> byId.put(instanceId, instance.content()));
+
     return JsonObject.builder()
         .put("node", node)
         .put("service", service)
-        .put("instances", byId.build())
+        .put("instances", Json.toObject(instances, InstanceMetadata::content))
         .build();
   }
 

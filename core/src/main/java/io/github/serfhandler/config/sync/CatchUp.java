@@ -73,15 +73,23 @@ final class CatchUp {
 
     boolean hasAsked;
     boolean isAwaited;
+
+    /** When the last version arrived; {@link #began} before the first. */
     long arrivedAt;
+
+    /** When a node last responded to a comparison. */
     long heardAt;
+
+    /** When {@link #PATIENCE} last started. */
     long advancedAt;
+
     long nextRound;
 
     Progress(long began) {
       this.began = began;
       this.heardAt = began;
       this.arrivedAt = began;
+      this.advancedAt = began;
       this.nextRound = began;
     }
 
@@ -133,7 +141,7 @@ final class CatchUp {
   private Progress successor(Progress last) {
     Progress next = new Progress(nanoTime.getAsLong());
     next.isAwaited = last.isAwaited && !last.done.isDone();
-    next.advancedAt = next.began;
+
     if (next.isAwaited) {
       var unused = next.done.thenAccept(last.done::complete);
     }
@@ -240,6 +248,15 @@ final class CatchUp {
     return others.stream().filter(hasPermanent ? belongs : belongs.or(isPermanent)).toList();
   }
 
+  /** Returns whether a node is worth waiting for while no comparison has succeeded. */
+  private boolean canSupply(Node node, String product, Progress progress) {
+    // Nodes that cannot be asked send the missing versions one by one.
+    boolean isReceiving =
+        progress.arrivedAt != progress.began
+            && nanoTime.getAsLong() - progress.arrivedAt < GRACE.toNanos();
+    return node.products().contains(product) && (isReceiving || cluster.canAsk(node));
+  }
+
   @GuardedBy("this")
   private boolean isOver(String product, Progress progress) {
     long now = nanoTime.getAsLong();
@@ -249,16 +266,14 @@ final class CatchUp {
     }
     List<Node> holders = possibleHolders(product);
     long compared = holders.stream().filter(progress::hasAllOf).count();
-    // Nodes that cannot be asked send the missing versions one by one.
-    boolean isReceiving =
-        progress.arrivedAt != progress.began && now - progress.arrivedAt < GRACE.toNanos();
-    Predicate<Node> isFirstChoice =
-        node ->
-            compared == 0
-                && node.products().contains(product)
-                && (isReceiving || cluster.canAsk(node));
     List<String> awaited =
-        holders.stream().filter(isFirstChoice.or(progress::isBehind)).map(Node::name).toList();
+        holders.stream()
+            .filter(
+                node ->
+                    progress.isBehind(node)
+                        || (compared == 0 && canSupply(node, product, progress)))
+            .map(Node::name)
+            .toList();
     if (awaited.isEmpty()) {
       return isGraceOver
           || compared == holders.size()

@@ -1,5 +1,8 @@
 package io.github.serfhandler.config.sync;
 
+import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
+import static io.github.serfhandler.problem.Problem.Severity.WARNING;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore.Drift;
@@ -44,29 +47,50 @@ final class ConfigProblems {
   private static final int MAX_UNSENT = 1000;
   private static final long UNTRUSTED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+  /** What is wrong with keys, with the texts for a single key and for several keys. */
+  private enum Symptom {
+    EDITED(ProblemCode.KEY_FILE_EDITED, WARNING, "was edited by hand", "were edited by hand"),
+    DAMAGED(ProblemCode.KEY_FILE_DAMAGED, CRITICAL, "is damaged", "are damaged"),
+    UNREADABLE(ProblemCode.KEY_FILE_UNREADABLE, CRITICAL, "is unreadable", "are unreadable"),
+    UNWRITTEN(ProblemCode.KEY_OUTDATED, CRITICAL, "is out of date", "are out of date"),
+    OUTDATED(ProblemCode.KEY_OUTDATED, WARNING, "is out of date", "are out of date"),
+    MISSING(ProblemCode.KEY_MISSING, CRITICAL, "is missing", "are missing"),
+    UNSENT(
+        ProblemCode.KEY_NOT_REPLICATED,
+        WARNING,
+        "cannot be replicated to all nodes",
+        "cannot be replicated to all nodes");
+
+    final ProblemCode code;
+    final Problem.Severity severity;
+    final String one;
+    final String many;
+
+    Symptom(ProblemCode code, Problem.Severity severity, String one, String many) {
+      this.code = code;
+      this.severity = severity;
+      this.one = one;
+      this.many = many;
+    }
+  }
+
   /**
    * A fault of one or more keys of a product. Immutable.
    *
-   * @param one the text for a single key
-   * @param many the text for several keys
    * @param remedy the suggested action; empty if there is none or the reason includes it
    */
-  private record Fault(
-      ProblemCode code,
-      String product,
-      boolean isCritical,
-      String one,
-      String many,
-      String reason,
-      String remedy) {
+  private record Fault(Symptom symptom, String product, String reason, String remedy) {
     /** Returns the problem for the given keys. {@code before} is prefixed to the reason. */
     Problem of(List<Key> keys, String before) {
       Key first = keys.get(0);
       boolean isOne = keys.size() == 1;
-      String text = isOne ? first + " " + one : keys.size() + " keys of " + product + " " + many;
+      String text =
+          isOne
+              ? first + " " + symptom.one
+              : keys.size() + " keys of " + product + " " + symptom.many;
       String names = isOne ? "" : Names.of(keys.stream().map(Key::name).toList());
       String command = remedy.isEmpty() ? "" : remedy + product + " " + first.name();
-      return (isCritical ? Problem.critical(code, text) : Problem.warning(code, text))
+      return Problem.of(symptom.severity, symptom.code, text)
           .because(names + (names.isEmpty() || reason.isEmpty() ? "" : ": ") + before + reason)
           .fix(command)
           .naming(isOne ? first.toString() : product);
@@ -175,42 +199,16 @@ final class ConfigProblems {
     String product = key.product();
     String undo = "revert the file: serf-handler config restore ";
     return switch (drift) {
-      case EDITED ->
-          new Fault(
-              ProblemCode.KEY_FILE_EDITED,
-              product,
-              false,
-              "was edited by hand",
-              "were edited by hand",
-              "",
-              undo);
-      case BROKEN ->
-          new Fault(
-              ProblemCode.KEY_FILE_DAMAGED,
-              product,
-              true,
-              "is damaged",
-              "are damaged",
-              damage(key),
-              undo);
+      case EDITED -> new Fault(Symptom.EDITED, product, "", undo);
+      case BROKEN -> new Fault(Symptom.DAMAGED, product, damage(key), undo);
       case UNREADABLE ->
           new Fault(
-              ProblemCode.KEY_FILE_UNREADABLE,
+              Symptom.UNREADABLE,
               product,
-              true,
-              "is unreadable",
-              "are unreadable",
               "serf-handler has no permission to read the file; correct its owner and mode",
               "");
       case BEHIND, UNMANAGED, TRYING ->
-          new Fault(
-              ProblemCode.KEY_OUTDATED,
-              product,
-              true,
-              "is out of date",
-              "are out of date",
-              "the file cannot be written",
-              "");
+          new Fault(Symptom.UNWRITTEN, product, "the file cannot be written", "");
     };
   }
 
@@ -269,17 +267,7 @@ final class ConfigProblems {
     new TreeMap<>(unsent)
         .forEach(
             (key, reason) ->
-                add(
-                    key,
-                    new Fault(
-                        ProblemCode.KEY_NOT_REPLICATED,
-                        key.product(),
-                        false,
-                        "cannot be replicated to all nodes",
-                        "cannot be replicated to all nodes",
-                        reason,
-                        ""),
-                    faults));
+                add(key, new Fault(Symptom.UNSENT, key.product(), reason, ""), faults));
     faults.forEach((fault, keys) -> found.add(fault.of(keys, "")));
     for (String product : new TreeSet<>(index.products())) {
       String reason = index.problem(product);
@@ -381,15 +369,12 @@ final class ConfigProblems {
     if (!index.products().contains(key.product()) || !missing.isNewerThan(stored)) {
       return;
     }
-    boolean hasOld = stored.isPresent();
+
     add(
         key,
         new Fault(
-            hasOld ? ProblemCode.KEY_OUTDATED : ProblemCode.KEY_MISSING,
+            stored.isPresent() ? Symptom.OUTDATED : Symptom.MISSING,
             key.product(),
-            !hasOld,
-            hasOld ? "is out of date" : "is missing",
-            hasOld ? "are out of date" : "are missing",
             missing.reason(),
             missing.isFinal()
                 ? "publish a value that the node accepts, or correct the node's settings; to see all nodes, run: serf-handler config status "

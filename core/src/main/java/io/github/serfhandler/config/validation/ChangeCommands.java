@@ -19,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -299,9 +298,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       pending.remove(key); // Remove the key first, so that it becomes the newest entry.
       pending.put(key, change);
       if (pending.size() > MAX_KEYS) {
-        Iterator<String> oldest = pending.keySet().iterator();
-        oldest.next();
-        oldest.remove();
+        pending.remove(pending.keySet().iterator().next());
         dropped = true;
       }
     }

@@ -50,13 +50,6 @@ public record Rule(
     }
   }
 
-  /** Creates a rule with {@link #DEFAULT_QUIET} and without output in the log. */
-  public static Rule of(
-      KeyPattern match, Optional<Schema> schema, Optional<Program> check, Optional<Program> run) {
-    return new Rule(
-        match, schema, check, run, DEFAULT_QUIET, Duration.ZERO, false, Optional.empty());
-  }
-
   /** Creates a rule that requires a rolling update for changes of all keys. */
   public static Rule ofRolling() {
     Optional<Program> none = Optional.empty();

@@ -4,6 +4,7 @@ import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Path;
@@ -192,11 +193,10 @@ public record GroupStatus(
   static JsonObject.Builder json(List<GroupStatus> groups) {
     List<JsonValue> all = new ArrayList<>();
     for (GroupStatus group : groups) {
-      List<JsonValue> files = new ArrayList<>();
-      group.files.forEach(file -> files.add(file.json()));
+
       all.add(
           JsonObject.builder()
-              .put("files", JsonArray.of(files))
+              .put("files", Json.toArray(group.files, FileStatus::json))
               .put("reloadPending", group.reloadPending)
               // reloadOwed is the name of this field in the legacy format.
               .put("reloadOwed", group.reloadPending)

@@ -138,26 +138,32 @@ public class ManagedFile {
 
   private void restoreRendererState() {
     if (memory == null && !spec.isPlain()) {
-      memory = "";
-      try {
-        Optional<byte[]> saved = store.read(originals.memory(spec.path()), MAX_MEMORY);
-        memory = saved.map(bytes -> new String(bytes, UTF_8)).orElse("");
-      } catch (StoreException e) {
-        // Unreadable state is treated as lost.
-      }
+      memory = readState(originals.memory(spec.path()), MAX_MEMORY);
       spec.renderer().restore(memory);
     }
   }
 
   private void saveRendererState() {
     String now = spec.renderer().memory();
-    if (memory != null && !now.equals(memory)) {
-      try {
-        WriteResult unused = store.write(originals.memory(spec.path()), now.getBytes(UTF_8));
-        memory = now;
-      } catch (StoreException e) {
-        // A read-only or full state directory is reported elsewhere.
-      }
+    if (memory != null && !now.equals(memory) && saveState(originals.memory(spec.path()), now)) {
+      memory = now;
+    }
+  }
+
+  private String readState(Path file, int maxBytes) {
+    try {
+      return new String(store.read(file, maxBytes).orElse(EMPTY), UTF_8);
+    } catch (StoreException e) {
+      return ""; // Unreadable state is treated as lost.
+    }
+  }
+
+  private boolean saveState(Path file, String text) {
+    try {
+      WriteResult unused = store.write(file, text.getBytes(UTF_8));
+      return true;
+    } catch (StoreException e) {
+      return false; // A read-only or full state directory is reported elsewhere.
     }
   }
 
@@ -170,7 +176,8 @@ public class ManagedFile {
       String access = FileStore.access(spec.path());
       boolean removed = originals.remove(spec.path(), obsolete.get(), spec.inPlace(), batch);
       if (removed) {
-        saveAccess(access);
+        // The file gets this mode and owner if it is recreated, for example after a rollback.
+        boolean unused = saveState(originals.access(spec.path()), access);
       }
       known = FileFingerprint.of(spec.path());
       return removed ? WriteResult.REMOVED : WriteResult.UNCHANGED;
@@ -201,34 +208,13 @@ public class ManagedFile {
   }
 
   /**
-   * Saves the mode and owner of a removed file in case it is recreated, for example after a
-   * rollback.
-   */
-  private void saveAccess(String access) {
-    try {
-      WriteResult unused = store.write(originals.access(spec.path()), access.getBytes(UTF_8));
-    } catch (StoreException e) {
-      // A read-only or full state directory is reported elsewhere.
-    }
-  }
-
-  private String earlierAccess() {
-    try {
-      Optional<byte[]> saved = store.read(originals.access(spec.path()), 100);
-      return saved.map(bytes -> new String(bytes, UTF_8)).orElse("");
-    } catch (StoreException e) {
-      return "";
-    }
-  }
-
-  /**
    * Returns the write options. A new file with secrets gets mode 0600, unless the settings specify
    * a mode or a mode was saved when the file was removed. An existing file loses its permissions
    * for others when it first contains a secret.
    */
   private StagedFile.Options options(boolean exists) {
     FileAccess access = spec.access();
-    String earlier = exists ? "" : earlierAccess();
+    String earlier = exists ? "" : readState(originals.access(spec.path()), 100);
     if (spec.renderer().isSecret()
         && access.mode().isEmpty()
         && (exists ? wasPublic : earlier.isEmpty())) {

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,9 +103,7 @@ public final class MemberDifference {
   }
 
   private static boolean same(Member a, Member b) {
-    return a.port() == b.port()
-        && (a.addr() == null ? b.addr() == null : a.addr().equals(b.addr()))
-        && a.tags().equals(b.tags());
+    return a.port() == b.port() && Objects.equals(a.addr(), b.addr()) && a.tags().equals(b.tags());
   }
 
   private static Member forgotten(Member was) {

@@ -2,21 +2,17 @@ package io.github.serfhandler.handler.dispatch;
 
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.util.Addresses;
 import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -29,30 +25,26 @@ import java.util.Map;
  */
 public final class MembersFile {
   public static final String NAME = "members.json";
-  private static final Duration RETRY = Duration.ofSeconds(1);
 
-  private final FileStore store;
-  private final Path confDir;
-  private final Logger log;
+  private final StateFile file;
   private Map<String, Map<String, Member>> written = Map.of();
   private long nextWrite = System.nanoTime();
 
   MembersFile(FileStore store, Path confDir, Logger log) {
-    this.store = store;
-    this.confDir = confDir;
-    this.log = log;
+    this.file = new StateFile(store, confDir, NAME, log);
   }
 
   /** Returns the members by handler; empty at the first start, or if the file is unreadable. */
   Map<String, Map<String, Member>> read() {
-    return new StateFile(store, confDir, NAME, log).read(Map.of(), MembersFile::parse);
+    return file.read(Map.of(), MembersFile::parse);
   }
 
   private static Map<String, Map<String, Member>> parse(JsonValue json) {
     Map<String, Map<String, Member>> all = new HashMap<>();
     for (JsonValue state : json.asArray()) {
       Map<String, Member> members = new HashMap<>();
-      members(state, "members").forEach((name, value) -> members.put(name, parse(name, value)));
+      JsonObject saved = state.required("members").asObject();
+      saved.members().forEach((name, value) -> members.put(name, parse(name, value)));
       for (JsonValue handler : state.required("handlers").asArray()) {
         all.put(handler.asText(), members);
       }
@@ -60,18 +52,13 @@ public final class MembersFile {
     return all;
   }
 
-  private static Map<String, JsonValue> members(JsonValue json, String name) {
-    return json.required(name).asObject().members();
-  }
-
   private static Member parse(String name, JsonValue json) {
-    Map<String, String> tags = new HashMap<>();
-    members(json, "tags").forEach((key, value) -> tags.put(key, value.asText()));
+
     return new Member(
         name,
         Addresses.parse(json.required("addr").asText()),
         (int) json.required("port").asLong(),
-        tags,
+        Json.toMap(json.required("tags"), JsonValue::asText),
         MemberStatus.ofWord(json.required("status").asText()));
   }
 
@@ -103,36 +90,22 @@ public final class MembersFile {
             states.add(
                 JsonObject.builder()
                     .put("handlers", JsonArray.ofTexts(names))
-                    .put("members", json(members))
+                    .put("members", Json.toObject(members, MembersFile::json))
                     .build()));
-    try {
-      Path file = confDir.resolve(StateFile.FOLDER).resolve(NAME);
-      String text = Checksum.add(JsonArray.of(states).compact() + "\n");
-      store.write(file, text.getBytes(StandardCharsets.UTF_8));
-      Reactions.resultChanged();
+    file.write(JsonArray.of(states).compact() + "\n");
+    if (file.isWritten()) {
       written = known;
       nextWrite = System.nanoTime() + 50 * (System.nanoTime() - start);
-    } catch (StoreException e) {
-      log.log(Level.DEBUG, String.valueOf(e.getMessage()));
-      Reactions.pollIn(RETRY);
     }
   }
 
-  private static JsonObject json(Map<String, Member> members) {
-    JsonObject.Builder all = JsonObject.builder();
-    for (Member member : members.values()) {
-      JsonObject.Builder tags = JsonObject.builder();
-      member.tags().forEach(tags::put);
-      InetAddress address = member.addr();
-      all.put(
-          member.name(),
-          JsonObject.builder()
-              .put("addr", address == null ? "" : Addresses.text(address))
-              .put("port", member.port())
-              .put("status", member.status().word())
-              .put("tags", tags.build())
-              .build());
-    }
-    return all.build();
+  private static JsonObject json(Member member) {
+    InetAddress address = member.addr();
+    return JsonObject.builder()
+        .put("addr", address == null ? "" : Addresses.text(address))
+        .put("port", member.port())
+        .put("status", member.status().word())
+        .put("tags", Json.toObject(member.tags(), JsonValue::of))
+        .build();
   }
 }

@@ -145,24 +145,17 @@ final class DirectoryScan {
   /** The results of the previous scan. */
   interface Known {
     /** Returns whether the previous scan found the key. */
-    boolean contains(Key key);
+    default boolean contains(Key key) {
+      return false;
+    }
 
     /** Returns the previous item for a key, if its file does not need to be checked for changes. */
-    Optional<Item> unchanged(Key key);
+    default Optional<Item> unchanged(Key key) {
+      return Optional.empty();
+    }
   }
 
-  private static final Known NOTHING =
-      new Known() {
-        @Override
-        public boolean contains(Key key) {
-          return false;
-        }
-
-        @Override
-        public Optional<Item> unchanged(Key key) {
-          return Optional.empty();
-        }
-      };
+  private static final Known NOTHING = new Known() {};
 
   private final Path root;
 

@@ -209,7 +209,7 @@ public final class EtcdSource implements ConfigSource {
             JsonObject.builder().put("name", user).build(),
             "reading the roles of " + EtcdException.printable(user),
             MAX_RESPONSE,
-            json -> list(json, "roles", JsonValue::asText));
+            json -> Json.toList(Json.array(json, "roles"), JsonValue::asText));
     for (String role : roles) {
       List<Optional<KeyRange>> keys =
           client.call(
@@ -217,7 +217,7 @@ public final class EtcdSource implements ConfigSource {
               JsonObject.builder().put("role", role).build(),
               "reading the role " + EtcdException.printable(role),
               MAX_RESPONSE,
-              json -> list(json, "perm", EtcdSource::readable));
+              json -> Json.toList(Json.array(json, "perm"), EtcdSource::readable));
       keys.forEach(range -> range.ifPresent(readable::add));
     }
     List<Part> parts = new ArrayList<>();
@@ -233,7 +233,7 @@ public final class EtcdSource implements ConfigSource {
   private static Optional<KeyRange> readable(JsonValue permission) {
     String key = binary(bytes(permission, "key"));
     String end = binary(bytes(permission, "range_end"));
-    return text(permission, "permType").equals("WRITE")
+    return Json.text(permission, "permType").equals("WRITE")
         ? Optional.empty()
         : Optional.of(end.isEmpty() ? KeyRange.of(key) : new KeyRange(key, end));
   }
@@ -287,7 +287,7 @@ public final class EtcdSource implements ConfigSource {
     KeyRange range = head.isEmpty() ? new KeyRange("0", "\0") : KeyRange.withPrefix(binary(head));
     JsonObject request = range.json().put("limit", MAX_HINTS).put("keys_only", true).build();
     Function<JsonObject, List<String>> names =
-        json -> list(json, "kvs", each -> binary(bytes(each, "key")));
+        json -> Json.toList(Json.array(json, "kvs"), each -> binary(bytes(each, "key")));
     try {
       List<String> found =
           client.call("/v3/kv/range", request, "reading " + head, MAX_NAME_RESPONSE, names).stream()
@@ -313,7 +313,7 @@ public final class EtcdSource implements ConfigSource {
   private Page page(JsonObject json) {
     JsonValue header = json.required("header");
     String cluster = header.member("cluster_id").map(JsonValue::compact).orElse("");
-    List<KeyValue> found = list(json, "kvs", each -> keyValue(each, false));
+    List<KeyValue> found = Json.toList(Json.array(json, "kvs"), each -> keyValue(each, false));
     if (!found.stream()
         .allMatch(
             each -> fullRanges.stream().anyMatch(part -> part.range().contains(each.key())))) {
@@ -324,7 +324,7 @@ public final class EtcdSource implements ConfigSource {
         number(header, "revision"),
         number(json, "count"),
         found,
-        isTrue(json, "more"));
+        Json.isTrue(json, "more"));
   }
 
   private static void report(List<SourceEntry> entries, SourceFeed feed)
@@ -531,9 +531,9 @@ public final class EtcdSource implements ConfigSource {
       return new WatchResponse(error.map(JsonValue::asObject), false, 0, List.of());
     }
     JsonValue result = json.required("result");
-    if (isTrue(result, "canceled")) {
+    if (Json.isTrue(result, "canceled")) {
       JsonObject reason =
-          JsonObject.builder().put("message", text(result, "cancel_reason")).build();
+          JsonObject.builder().put("message", Json.text(result, "cancel_reason")).build();
       return new WatchResponse(
           Optional.of(reason), number(result, "compact_revision") > 0, 0, List.of());
     }
@@ -545,11 +545,11 @@ public final class EtcdSource implements ConfigSource {
         Optional.empty(),
         false,
         (int) range,
-        new ArrayList<>(list(result, "events", EtcdSource::event)));
+        new ArrayList<>(Json.toList(Json.array(result, "events"), EtcdSource::event)));
   }
 
   private static KeyValue event(JsonValue json) {
-    return switch (text(json, "type")) {
+    return switch (Json.text(json, "type")) {
       case "", "PUT" -> keyValue(json.required("kv"), false);
       case "DELETE" -> keyValue(json.required("kv"), true);
       default -> throw new IllegalArgumentException("an event that is neither PUT nor DELETE");
@@ -624,22 +624,9 @@ public final class EtcdSource implements ConfigSource {
 
   private static byte[] bytes(JsonValue json, String name) {
     try {
-      return Base64.getDecoder().decode(text(json, name));
+      return Base64.getDecoder().decode(Json.text(json, name));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("the field " + name + " is not base64");
     }
-  }
-
-  private static String text(JsonValue json, String name) {
-    return Json.text(json, name);
-  }
-
-  private static boolean isTrue(JsonValue json, String name) {
-    return Json.isTrue(json, name);
-  }
-
-  private static <T> List<T> list(JsonValue json, String name, Function<JsonValue, T> reader) {
-    Optional<JsonValue> value = json.member(name);
-    return value.isEmpty() ? List.of() : Json.toList(value.get(), reader);
   }
 }

@@ -46,6 +46,7 @@ final class SourceAge {
   /** A value of this source, and the version number under which the nodes had it. */
   private record Applied(SourceValue value, long number) {}
 
+  /** The values that the nodes have had, which a short history may no longer show. */
   private final Map<Key, Applied> applied = new ConcurrentHashMap<>();
 
   /** The values that this process has seen appear after a purge, with the purge's number. */

@@ -210,7 +210,7 @@ class ChangeCommandsIT {
   }
 
   private Rule rule(String pattern, String script) {
-    return Rule.of(
+    return TestRules.of(
         KeyPattern.parse(pattern),
         Optional.empty(),
         Optional.empty(),
@@ -219,7 +219,7 @@ class ChangeCommandsIT {
   }
 
   private static Rule rule(List<String> argv, Duration timeout) {
-    return Rule.of(
+    return TestRules.of(
         KeyPattern.parse("*/*"),
         Optional.empty(),
         Optional.empty(),

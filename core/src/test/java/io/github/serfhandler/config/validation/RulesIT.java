@@ -124,7 +124,7 @@ class RulesIT {
     Rules rules =
         rules(
             check("echo 1 >> asked", LONG),
-            Rule.of(
+            TestRules.of(
                 KeyPattern.parse("other/*"),
                 Optional.empty(),
                 Optional.of(shell("exit 9", LONG)),
@@ -141,7 +141,7 @@ class RulesIT {
     Path file = folder.resolve("schema.json");
     String schema = "{\"properties\":{\"port\":{\"type\":\"string\"}}}";
     Rule rule =
-        Rule.of(
+        TestRules.of(
             KeyPattern.parse("*/*"),
             Optional.of(Schema.parse(file, schema)),
             Optional.of(shell("touch checked", LONG)),
@@ -160,7 +160,7 @@ class RulesIT {
     Path file = folder.resolve("schema.json");
     String schema = "{\"type\":\"strin\"}";
     Rule rule =
-        Rule.of(
+        TestRules.of(
             KeyPattern.parse("*/*"),
             Optional.of(Schema.parse(file, schema)),
             Optional.empty(),
@@ -200,7 +200,7 @@ class RulesIT {
   @Test
   void writesNoFileIfNoArgumentNeedsOne() throws Exception {
     Rule rule =
-        Rule.of(
+        TestRules.of(
             KeyPattern.parse("*/*"),
             Optional.empty(),
             Optional.of(shell("cat > stdin", LONG)),
@@ -236,7 +236,7 @@ class RulesIT {
   }
 
   private Rule check(List<String> argv, Duration timeout) {
-    return Rule.of(
+    return TestRules.of(
         KeyPattern.parse("shop/*"),
         Optional.empty(),
         Optional.of(new Program(argv, timeout, Map.of(), Optional.of(folder))),

@@ -22,7 +22,7 @@ final class RulesProbe {
     Path file = Path.of(args[0]);
     List<Rule> rules =
         List.of(
-            Rule.of(
+            TestRules.of(
                 KeyPattern.parse("shop/*"),
                 Optional.of(Schema.parse(file, Files.readString(file))),
                 Optional.empty(),

@@ -16,6 +16,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.config.validation.KeyPattern;
 import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.config.validation.TestRules;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -264,7 +265,7 @@ class ChangeCommandsTest {
     Program program = Program.of(List.of("/bin/false"), Rule.DEFAULT_TIMEOUT);
     Commands commands =
         commands(
-            Rule.of(
+            TestRules.of(
                 KeyPattern.parse("*/*"), Optional.empty(), Optional.empty(), Optional.of(program)));
     for (int i = 0; i < 20; i++) {
       commands.changed(new Key("shop", "k" + i), version(1));
@@ -280,7 +281,7 @@ class ChangeCommandsTest {
     Program program = Program.of(List.of("systemctl", "restart", "app"), Rule.DEFAULT_TIMEOUT);
     Commands commands =
         commands(
-            Rule.of(
+            TestRules.of(
                 KeyPattern.parse("*/*"), Optional.empty(), Optional.empty(), Optional.of(program)));
     for (int i = 1; i <= 30; i++) {
       commands.changed(new Key("shop", "db"), version(i));

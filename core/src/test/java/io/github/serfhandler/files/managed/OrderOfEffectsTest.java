@@ -8,6 +8,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.config.validation.KeyPattern;
 import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.config.validation.TestRules;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -147,7 +148,7 @@ class OrderOfEffectsTest {
     }
 
     private static Rule rule(String match, String command) {
-      return Rule.of(
+      return TestRules.of(
           KeyPattern.parse(match),
           Optional.empty(),
           Optional.empty(),
