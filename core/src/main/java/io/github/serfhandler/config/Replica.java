@@ -403,7 +403,6 @@ public final class Replica {
       return trust.check(key, version, signature);
     } catch (RejectedException e) {
       rejected.distrust(key, new Rejection(version.number(), e.reason(), false));
-
       throw e;
     }
   }

@@ -111,7 +111,6 @@ record StatusReader(
    * there is none.
    */
   private String reason(String product, Map<String, KeyState> states) throws InterruptedException {
-
     for (Map.Entry<Key, Rejection> one : rejections.all().entrySet()) {
       KeyState state = states.get(one.getKey().name());
       if (one.getKey().product().equals(product)

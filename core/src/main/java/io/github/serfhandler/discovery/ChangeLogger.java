@@ -249,7 +249,6 @@ public final class ChangeLogger implements SnapshotListener {
       isUrgent = false;
       status = status();
     }
-
     written = clock.instant();
     file.writeStatus(status);
     statusDirty = !file.isWritten();

@@ -92,7 +92,6 @@ public final class ReachabilityFile {
     if (results.isUneventful()) {
       file.remove();
     } else {
-
       file.writeStatus(
           JsonObject.builder()
               .put("time", minute.toString())

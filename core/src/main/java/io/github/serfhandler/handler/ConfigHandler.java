@@ -192,7 +192,7 @@ public class ConfigHandler extends SerfHandler {
     rejected.incrementAndGet();
     String reason = SafeText.shorten(e.reason(), MAX_REASON);
     String line = what + " rejected: " + reason;
-    node().log(isNew(line) ? Level.WARNING : Level.DEBUG, name() + ": " + line);
+    logAt(isNew(line) ? Level.WARNING : Level.DEBUG, line);
     return Payload.ofText(ResponseToken.ERROR.write(reason));
   }
 
@@ -201,10 +201,7 @@ public class ConfigHandler extends SerfHandler {
         node().subscription().products().contains(message.product())
             || node().replica().keeps(message.product());
     if (!isInterested) {
-      node()
-          .log(
-              Level.DEBUG,
-              name() + ": ignoring a message for the unrelated product " + message.product());
+      logAt(Level.DEBUG, "ignoring a message for the unrelated product " + message.product());
     }
     return isInterested;
   }
@@ -299,21 +296,14 @@ public class ConfigHandler extends SerfHandler {
   private void log(Key key, Version version, UpdateResult applied) {
     String update = key + " " + version;
     if (applied.notice().isPresent()) {
-      node().log(Level.WARNING, name() + ": " + applied.notice().get());
+      logAt(Level.WARNING, applied.notice().get());
     }
     if (applied.changed()) {
       boolean isSudden =
           applied.result() == UpdateResult.Result.APPLIED && node().replica().requiresRollout(key);
       log(update + (isSudden ? " applied immediately, without a rolling update" : " applied"));
     } else {
-      node()
-          .log(
-              Level.DEBUG,
-              name()
-                  + ": "
-                  + update
-                  + " ignored, the stored version is "
-                  + applied.stored().number());
+      logAt(Level.DEBUG, update + " ignored, the stored version is " + applied.stored().number());
     }
   }
 
@@ -322,5 +312,9 @@ public class ConfigHandler extends SerfHandler {
       logged.clear();
     }
     return logged.add(line);
+  }
+
+  private void logAt(Level level, String text) {
+    node().log(level, name() + ": " + text);
   }
 }

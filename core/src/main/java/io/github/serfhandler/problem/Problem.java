@@ -248,7 +248,6 @@ public record Problem(
    * @throws DateTimeException if the time is invalid
    */
   public static Problem parse(JsonValue json) {
-
     String since = json.required("since").asText();
     return new Problem(
         Severity.valueOf(json.required("severity").asText().toUpperCase(Locale.ROOT)),

@@ -59,7 +59,6 @@ record NodeInfo(
   }
 
   String text() {
-
     return JsonObject.builder()
             .put("slots", Json.toObject(slots, JsonValue::of))
             .put("turns", JsonArray.ofTexts(List.copyOf(rollingKeys)))

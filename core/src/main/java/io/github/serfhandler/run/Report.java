@@ -44,7 +44,6 @@ record Report(
   }
 
   byte[] bytes() {
-
     return JsonObject.builder()
         .put("program", program)
         .put("versions", Json.toObject(versions, JsonValue::of))
@@ -61,7 +60,6 @@ record Report(
     file.read(bytes, 0);
     try {
       JsonValue json = JsonValue.parse(bytes.array());
-
       return Optional.of(
           new Report(
               json.required("program").asText(),

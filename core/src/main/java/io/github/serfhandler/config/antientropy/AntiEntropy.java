@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
@@ -70,10 +71,7 @@ public final class AntiEntropy {
    * any source. Other products are ignored.
    */
   public void stored(String product, String key, Version revision, long now) {
-    ProductSync productSync = products.get(product);
-    if (productSync != null) {
-      productSync.stored(key, revision, now);
-    }
+    ifSubscribed(product, sync -> sync.stored(key, revision, now));
   }
 
   /**
@@ -83,18 +81,12 @@ public final class AntiEntropy {
    * @param order the field order, as {@link io.github.serfhandler.config.Update#order} returns it
    */
   public void storedOrder(String product, String key, Version revision, String order, long now) {
-    ProductSync productSync = products.get(product);
-    if (productSync != null) {
-      productSync.ordered(key, revision.number(), order, now);
-    }
+    ifSubscribed(product, sync -> sync.ordered(key, revision.number(), order, now));
   }
 
   /** Removes a key of which this node has no revision left, not even a tombstone. */
   public void removed(String product, String key, long now) {
-    ProductSync productSync = products.get(product);
-    if (productSync != null) {
-      productSync.removed(key, now);
-    }
+    ifSubscribed(product, sync -> sync.removed(key, now));
   }
 
   /**
@@ -110,18 +102,12 @@ public final class AntiEntropy {
 
   /** Broadcasts the revision of a key on this node soon, unless another node does so first. */
   public void broadcast(String product, String key, long now) {
-    ProductSync productSync = products.get(product);
-    if (productSync != null) {
-      productSync.broadcast(key, now);
-    }
+    ifSubscribed(product, sync -> sync.broadcast(key, now));
   }
 
   /** Broadcasts a revision that no other node can have, ahead of all repairs. */
   public void broadcastFirst(String product, String key, long now) {
-    ProductSync productSync = products.get(product);
-    if (productSync != null) {
-      productSync.broadcastFirst(key, now);
-    }
+    ifSubscribed(product, sync -> sync.broadcastFirst(key, now));
   }
 
   /**
@@ -147,10 +133,7 @@ public final class AntiEntropy {
   }
 
   private void received(Digest digest, long now) {
-    ProductSync productSync = products.get(digest.product());
-    if (productSync != null) {
-      productSync.receivedDigest(digest, now);
-    }
+    ifSubscribed(digest.product(), sync -> sync.receivedDigest(digest, now));
   }
 
   /**
@@ -226,5 +209,12 @@ public final class AntiEntropy {
     SortedMap<String, Boolean> all = new TreeMap<>();
     products.forEach((name, productSync) -> all.put(name, productSync.isOutOfSync()));
     return all;
+  }
+
+  private void ifSubscribed(String product, Consumer<ProductSync> action) {
+    ProductSync sync = products.get(product);
+    if (sync != null) {
+      action.accept(sync);
+    }
   }
 }

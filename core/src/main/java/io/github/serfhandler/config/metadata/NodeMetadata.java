@@ -94,7 +94,6 @@ public record NodeMetadata(
 
   /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
-
     return JsonObject.builder()
         .put("node", node)
         .put("service", service)

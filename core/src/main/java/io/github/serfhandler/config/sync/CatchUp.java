@@ -141,7 +141,6 @@ final class CatchUp {
   private Progress successor(Progress last) {
     Progress next = new Progress(nanoTime.getAsLong());
     next.isAwaited = last.isAwaited && !last.done.isDone();
-
     if (next.isAwaited) {
       var unused = next.done.thenAccept(last.done::complete);
     }

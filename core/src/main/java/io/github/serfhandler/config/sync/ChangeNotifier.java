@@ -18,7 +18,7 @@ import java.util.Optional;
  * logs files that differ from the published version. Stateless.
  */
 record ChangeNotifier(Replica replica, ConfigIndex index, Logger log) {
-  /** Reports a change. If its product is being read for the first time, only drift is reported. */
+  /** Notifies the listeners. A version that is read for the first time is not a change. */
   void changed(ConfigIndex.Change change, boolean isInitial) {
     Optional<Version> before = written(change.before());
     Optional<Version> written = written(change.now());
@@ -35,6 +35,10 @@ record ChangeNotifier(Replica replica, ConfigIndex index, Logger log) {
         replica.changed(change.key(), written.get(), order(change.now()));
       }
     }
+  }
+
+  /** Logs that a file has begun or ceased to differ from the published version. */
+  void logDrift(ConfigIndex.Change change) {
     Optional<Drift> drift = change.now().flatMap(KeyState::drift);
     Optional<Drift> earlier = change.before().flatMap(KeyState::drift);
     boolean wasStaged = earlier.equals(Optional.of(Drift.TRYING)) && drift.isEmpty();

@@ -369,7 +369,6 @@ final class ConfigProblems {
     if (!index.products().contains(key.product()) || !missing.isNewerThan(stored)) {
       return;
     }
-
     add(
         key,
         new Fault(

@@ -607,6 +607,7 @@ public final class ConfigSync
     notifier.changed(change, isInitial);
     faults.stored(change.key(), change.now().flatMap(KeyState::newest), isInitial);
     faults.changed(change.key(), change.now());
+    notifier.logDrift(change);
   }
 
   /** Compares by digest where possible, because that is much cheaper than a pull. */

@@ -193,7 +193,6 @@ public record GroupStatus(
   static JsonObject.Builder json(List<GroupStatus> groups) {
     List<JsonValue> all = new ArrayList<>();
     for (GroupStatus group : groups) {
-
       all.add(
           JsonObject.builder()
               .put("files", Json.toArray(group.files, FileStatus::json))

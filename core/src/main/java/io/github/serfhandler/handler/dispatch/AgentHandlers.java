@@ -247,7 +247,6 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     // If nothing has changed, reuse the map, so that the queues need not compare members.
     boolean same = members.equals(newest) && result.view().equals(node.pass.view());
     newest = same ? newest : Collections.unmodifiableMap(members);
-
     // Publish the pass after updating newest, because pending() relies on this order.
     node.update(result);
     List<Handler> handlers = proxy.handlersFor(node.self().roles());

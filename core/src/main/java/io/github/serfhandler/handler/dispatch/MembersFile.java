@@ -53,7 +53,6 @@ public final class MembersFile {
   }
 
   private static Member parse(String name, JsonValue json) {
-
     return new Member(
         name,
         Addresses.parse(json.required("addr").asText()),
