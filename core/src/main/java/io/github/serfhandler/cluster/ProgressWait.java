@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -132,6 +133,17 @@ public final class ProgressWait {
   /** Sleeps for {@link #nextPause}. */
   public void pause(Duration interval) throws InterruptedException {
     time.sleep(nextPause(interval));
+  }
+
+  /**
+   * Runs rounds of queries, with a {@link #pause} between them.
+   *
+   * @param round queries the nodes, and returns whether the wait is over
+   */
+  public void poll(Backoff intervals, BooleanSupplier round) throws InterruptedException {
+    while (!round.getAsBoolean()) {
+      pause(intervals.next());
+    }
   }
 
   private synchronized Duration left() {

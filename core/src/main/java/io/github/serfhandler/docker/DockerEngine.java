@@ -1,13 +1,13 @@
 package io.github.serfhandler.docker;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.http.BlockingHttpClient;
+import io.github.serfhandler.http.ClientResponse;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.TimedExchange;
-import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -42,7 +43,7 @@ final class DockerEngine {
   private static final int MAX_HEAD_BYTES = 16 * 1024;
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
-  private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] ([0-9]{3})\\b");
+
   private static final Pattern VERSION = Pattern.compile("(?im)^Api-Version: *1\\.([0-9]{1,4})$");
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,254}");
   private static final String EVENTS =
@@ -55,9 +56,6 @@ final class DockerEngine {
 
     void received(ContainerEvent event);
   }
-
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  private record Response(int status, String head, byte[] body) {}
 
   private final UnixDomainSocketAddress socket;
   private final Duration timeout;
@@ -74,7 +72,7 @@ final class DockerEngine {
 
   /** Selects the API version for further requests. No version fits all supported engines. */
   void negotiate() throws IOException, InterruptedException {
-    Response ping = get("/_ping", MAX_HEAD_BYTES);
+    ClientResponse ping = get("/_ping", MAX_HEAD_BYTES);
     Matcher version = VERSION.matcher(ping.head());
     if (!version.find()) {
       throw new IOException("the response to /_ping names no Docker API version");
@@ -124,60 +122,34 @@ final class DockerEngine {
 
   private <T> Optional<T> read(String path, int maxBytes, Function<JsonValue, T> parser)
       throws IOException, InterruptedException {
-    Response response = get(prefix + path, maxBytes);
+    ClientResponse response = get(prefix + path, maxBytes);
     if (response.status() == NOT_FOUND) {
       return Optional.empty();
     }
-    requireOk(response);
+    byte[] body = response.body().readAllBytes();
+    if (response.status() != OK) {
+      String reason = SafeText.quote(new String(body, UTF_8).strip(), 200);
+      throw new IOException("status " + response.status() + ": " + reason);
+    }
     try {
-      return Optional.of(parser.apply(JsonValue.parse(response.body())));
+      return Optional.of(parser.apply(JsonValue.parse(body)));
     } catch (JsonException e) {
       // The exception's message may quote the container's variables.
       throw new IOException("the response to " + path + " is not what Docker's API specifies");
     }
   }
 
-  private static void requireOk(Response response) throws IOException {
-    if (response.status() != OK) {
-      String body = new String(response.body(), UTF_8).strip();
-      throw new IOException("status " + response.status() + ": " + SafeText.quote(body, 200));
-    }
-  }
-
-  private Response get(String path, int maxBytes) throws IOException, InterruptedException {
+  private ClientResponse get(String path, int maxBytes) throws IOException, InterruptedException {
     byte[] bytes = TimedExchange.run(socket, request(path), maxBytes + 1, timeout);
     if (bytes.length > maxBytes) {
       throw new IOException("the response to %s exceeds %d KiB".formatted(path, maxBytes / 1024));
     }
-    InputStream in = new ByteArrayInputStream(bytes);
-    String head = head(in);
-    return new Response(status(head), head, in.readAllBytes());
+    return ClientResponse.read(new ByteArrayInputStream(bytes));
   }
 
   private static byte[] request(String path) {
-    return ("GET " + path + " HTTP/1.0\r\nHost: docker\r\n\r\n").getBytes(ISO_8859_1);
-  }
-
-  /** Reads the status line and the headers, and returns them separated by line feeds. */
-  private static String head(InputStream in) throws IOException {
-    StringBuilder head = new StringBuilder();
-    while (true) {
-      Optional<String> line = line(in, MAX_HEAD_BYTES).map(text -> new String(text, ISO_8859_1));
-      if (line.isEmpty() || head.length() > MAX_HEAD_BYTES) {
-        throw new IOException("the headers of the response are too long");
-      } else if (line.get().isBlank()) {
-        return head.toString();
-      }
-      head.append(line.get().strip()).append('\n');
-    }
-  }
-
-  private static int status(String head) throws IOException {
-    Matcher status = STATUS.matcher(head);
-    if (!status.lookingAt()) {
-      throw new IOException("the response is not HTTP");
-    }
-    return Integer.parseInt(status.group(1));
+    String line = "GET " + path + " HTTP/1.0";
+    return BlockingHttpClient.request(line, List.of("Host: docker"), new byte[0]);
   }
 
   /** Reads the next line. Returns empty, after skipping it, if it is too long. */
@@ -199,14 +171,13 @@ final class DockerEngine {
     String since = isPodman ? "" : "&since=" + Instant.now().minusSeconds(60).getEpochSecond();
     try (SocketChannel channel = SocketChannel.open(socket)) {
       Channels.newOutputStream(channel).write(request(prefix + EVENTS + since));
-      InputStream in = new BufferedInputStream(Channels.newInputStream(channel));
-      String head = head(in);
-      if (status(head) != OK) {
-        throw new IOException("status " + status(head) + " for the event stream");
+      ClientResponse response = ClientResponse.read(Channels.newInputStream(channel));
+      if (response.status() != OK) {
+        throw new IOException("status " + response.status() + " for the event stream");
       }
       listener.missed();
       while (true) {
-        line(in, MAX_OBJECT_BYTES)
+        line(response.body(), MAX_OBJECT_BYTES)
             .flatMap(ContainerEvent::parse)
             .ifPresentOrElse(listener::received, listener::missed);
       }

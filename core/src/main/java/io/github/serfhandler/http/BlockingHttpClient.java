@@ -1,18 +1,26 @@
 package io.github.serfhandler.http;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.util.TimedExchange;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * An HTTP/1.1 client for serf-handler's own servers, over TCP or a Unix socket. Immutable. Each
  * request has its own connection, and the response ends with that connection. Health checks do not
  * use this client, because they must not block a thread.
+ *
+ * <p>Clients of other servers, such as Docker and Consul, send HTTP/1.0 with {@link #request}, and
+ * read a {@link ClientResponse}.
  *
  * @param maxBodyBytes how much of a response body is read at least
  * @param timeout the limit for a request without progress, as in {@link TimedExchange#run}
@@ -28,33 +36,44 @@ public record BlockingHttpClient(int maxBodyBytes, Duration timeout) {
     /** Whether the status is 429. */
     public final boolean isRateLimited;
 
-    StatusException(String start) {
-      super(start);
-      this.isRateLimited = start.startsWith("HTTP/1.1 429 ");
-      this.isForbidden = start.startsWith("HTTP/1.1 403 ");
+    private final int status;
+
+    StatusException(int status, byte[] response) {
+      super(new String(response, 0, Math.min(response.length, MAX_HEAD_BYTES), ISO_8859_1));
+      this.status = status;
+      this.isRateLimited = status == 429;
+      this.isForbidden = status == 403;
     }
 
     /** Returns the status; 0 if the response is empty or is not HTTP. */
     public int status() {
-      String start = String.valueOf(getMessage());
-      return start.matches("(?s)HTTP/1\\.1 \\d{3} .*") ? Integer.parseInt(start, 9, 12, 10) : 0;
+      return status;
     }
   }
 
   /** Sends a request and returns the body of the response, or throws a {@link StatusException}. */
   public byte[] send(SocketAddress server, String host, String method, String path, byte[] body)
       throws IOException, InterruptedException {
-    byte[] head =
-        "%s %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %s\r\nConnection: close\r\n\r\n"
-            .formatted(method, path, host, body.length)
-            .getBytes(ISO_8859_1);
-    byte[] request = ByteBuffer.allocate(head.length + body.length).put(head).put(body).array();
-    byte[] response = TimedExchange.run(server, request, MAX_HEAD_BYTES + maxBodyBytes, timeout);
-    String start = new String(response, 0, Math.min(response.length, MAX_HEAD_BYTES), ISO_8859_1);
-    int end = start.indexOf("\r\n\r\n");
-    if (!start.startsWith("HTTP/1.1 200 ") || end < 0) {
-      throw new StatusException(start);
+    List<String> headers =
+        List.of("Host: " + host, "Content-Length: " + body.length, "Connection: close");
+    byte[] request = request(method + " " + path + " HTTP/1.1", headers, body);
+    byte[] bytes = TimedExchange.run(server, request, MAX_HEAD_BYTES + maxBodyBytes, timeout);
+    try {
+      ClientResponse response = ClientResponse.read(new ByteArrayInputStream(bytes));
+      int status = response.head().startsWith("HTTP/1.1 ") ? response.status() : 0;
+      if (status != 200) {
+        throw new StatusException(status, bytes);
+      }
+      // One array of the right size, because a body can have many megabytes.
+      return Arrays.copyOfRange(bytes, bytes.length - response.body().available(), bytes.length);
+    } catch (EOFException | ProtocolException e) {
+      throw new StatusException(0, bytes);
     }
-    return Arrays.copyOfRange(response, end + 4, response.length);
+  }
+
+  /** Encodes a request line, at least one header, and a body. */
+  public static byte[] request(String line, List<String> headers, byte[] body) {
+    byte[] head = (line + "\r\n" + String.join("\r\n", headers) + "\r\n\r\n").getBytes(UTF_8);
+    return ByteBuffer.allocate(head.length + body.length).put(head).put(body).array();
   }
 }

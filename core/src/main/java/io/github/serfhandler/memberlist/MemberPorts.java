@@ -1,6 +1,7 @@
 package io.github.serfhandler.memberlist;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.util.SocketTable;
 import io.github.serfhandler.util.TimedExchange;
 import java.io.EOFException;
 import java.io.IOException;
@@ -12,21 +13,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HexFormat;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,20 +74,10 @@ public final class MemberPorts implements AutoCloseable {
    * or not bound.
    */
   public static Optional<InetAddress> boundAt(int port) throws IOException {
-    Pattern local = Pattern.compile(" *[0-9]+: ([0-9A-F]{8}|[0-9A-F]{32}):%04X ".formatted(port));
-    for (Path table : List.of(Path.of("/proc/net/udp"), Path.of("/proc/net/udp6"))) {
-      for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
-        Matcher found = local.matcher(line);
-        if (found.lookingAt()) {
-          ByteBuffer words = ByteBuffer.wrap(HexFormat.of().parseHex(found.group(1)));
-          ByteBuffer bytes = ByteBuffer.allocate(words.capacity()).order(ByteOrder.nativeOrder());
-          bytes.asIntBuffer().put(words.asIntBuffer());
-          return Optional.of(InetAddress.getByAddress(bytes.array()))
-              .filter(address -> !address.isAnyLocalAddress());
-        }
-      }
-    }
-    return Optional.empty();
+    return SocketTable.read(SocketTable.LOCAL, "udp", port).stream()
+        .findFirst()
+        .map(SocketTable.Entry::address)
+        .filter(address -> !address.isAnyLocalAddress());
   }
 
   /**

@@ -174,7 +174,7 @@ public final class Cli {
         key = "the current key comes from " + settings.origin(SettingsTable.RPC_AUTH);
       }
       traces = settings.value(SettingsTable.LOG_LEVEL) == System.Logger.Level.DEBUG;
-      Invocation call = new Invocation(settings, arguments.options, arguments.rest, out, err);
+      Invocation call = new Invocation(settings, arguments, out, err);
       if (command.wrongSettings() == WrongSettings.WARN) {
         settings.problems().forEach(call::warn);
       }

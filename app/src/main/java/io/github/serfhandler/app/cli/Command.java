@@ -19,7 +19,7 @@ public final class Command {
   private final String summary;
   private final Work work;
   private String arguments = "";
-  private List<Setting<?>> options = List.of();
+  private final List<Setting<?>> options = new ArrayList<>();
   private List<Setting<?>> settings = List.of();
   private @Nullable Setting<?> isolatedBy;
   private boolean acceptsInsecureSettings;
@@ -75,9 +75,13 @@ public final class Command {
     return this;
   }
 
-  /** Sets the options that are not settings. */
-  public Command options(Setting<?>... all) {
-    options = List.of(all);
+  /** Adds options that are not settings. */
+  public Command options(Setting<?>... more) {
+    return options(List.of(more));
+  }
+
+  public Command options(List<Setting<?>> more) {
+    options.addAll(more);
     return this;
   }
 
@@ -196,10 +200,7 @@ public final class Command {
 
   /** Returns whether usage and settings errors must not fail the application's systemd unit. */
   boolean isOptional(Map<String, String> environment) {
-    // systemd sets these variables for a service's control commands, such as ExecStartPost.
-    return isOptional
-        && environment.containsKey("INVOCATION_ID")
-        && (environment.containsKey("MAINPID") || environment.containsKey("SERVICE_RESULT"));
+    return isOptional && UnitCommand.isInUnit(environment);
   }
 
   int run(Invocation invocation) throws IOException, InterruptedException {

@@ -11,7 +11,6 @@ import java.io.PrintStream;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -23,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Invocation {
   private final Settings settings;
-  private final Map<Setting<?>, Object> options;
-  private final List<String> arguments;
+  private final Arguments arguments;
   private final PrintStream out;
   private final PrintStream err;
   private final Set<String> warned = Collections.synchronizedSet(new HashSet<>());
@@ -33,25 +31,18 @@ public final class Invocation {
   @GuardedBy("this")
   private @Nullable ConfigStore configStore;
 
-  Invocation(
-      Settings settings,
-      Map<Setting<?>, Object> options,
-      List<String> arguments,
-      PrintStream out,
-      PrintStream err) {
-    this(settings, options, arguments, out, err, new AtomicReference<>());
+  Invocation(Settings settings, Arguments arguments, PrintStream out, PrintStream err) {
+    this(settings, arguments, out, err, new AtomicReference<>());
   }
 
   private Invocation(
       Settings settings,
-      Map<Setting<?>, Object> options,
-      List<String> arguments,
+      Arguments arguments,
       PrintStream out,
       PrintStream err,
       AtomicReference<@Nullable StopSignal> stopSignal) {
     this.stopSignal = stopSignal;
     this.settings = settings;
-    this.options = options;
     this.arguments = arguments;
     this.out = out;
     this.err = err;
@@ -63,7 +54,7 @@ public final class Invocation {
 
   /** Returns this run with other settings, for a command that loads those of the service. */
   public Invocation with(Settings other) {
-    return new Invocation(other, options, arguments, out, err, stopSignal);
+    return new Invocation(other, arguments, out, err, stopSignal);
   }
 
   /**
@@ -89,7 +80,7 @@ public final class Invocation {
 
   /** Returns the positional arguments. */
   public List<String> arguments() {
-    return arguments;
+    return arguments.rest;
   }
 
   /** Returns standard output, for results. */
@@ -122,13 +113,13 @@ public final class Invocation {
   public <T> Optional<T> given(Setting<T> option) {
     // The cast is safe because each value was parsed by its option's type.
     @SuppressWarnings("unchecked")
-    @Nullable T value = (@Nullable T) options.get(option);
+    @Nullable T value = (@Nullable T) arguments.options.get(option);
     return Optional.ofNullable(value);
   }
 
   /** Returns an argument; empty if it is not given. */
   public Optional<String> argument(int index) {
-    return index < arguments.size() ? Optional.of(arguments.get(index)) : Optional.empty();
+    return index < arguments().size() ? Optional.of(arguments().get(index)) : Optional.empty();
   }
 
   /** Returns the name of the user who ran the command; under sudo, the original user. */
@@ -142,6 +133,14 @@ public final class Invocation {
    */
   public void print(String line) {
     out.println(SafeText.escape(line));
+  }
+
+  /**
+   * Prints a line as {@link #print} does and flushes it, because the next step may take a while.
+   */
+  public void progress(String line) {
+    print(line);
+    out.flush();
   }
 
   /** Prints text without escaping, for JSON, file contents and coloured lines. */
@@ -186,6 +185,6 @@ public final class Invocation {
   /** Returns only the arguments, because options may contain secrets. */
   @Override
   public String toString() {
-    return arguments.toString();
+    return arguments().toString();
   }
 }

@@ -8,14 +8,13 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.cli.UnitCommand;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
-import io.github.serfhandler.app.commands.service.UnitCommand;
 import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.doctor.SettingsCheck;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -85,7 +84,7 @@ final class AgentCommand {
             "%1$s requires --dev; add --dev or remove %1$s".formatted(option.flag()));
       }
     }
-    if (isDev && isFlag(invocation.settings(), SettingsTable.RPC_AUTH)) {
+    if (isDev && invocation.settings().isFlag(SettingsTable.RPC_AUTH)) {
       throw new UsageException(
           "the Serf agents started by --dev use no RPC key; remove --rpc-auth");
     }
@@ -171,7 +170,7 @@ final class AgentCommand {
     Optional<InetSocketAddress> rpcAddr =
         settings
             .get(SettingsTable.RPC_ADDR)
-            .filter(address -> isFlag(settings, SettingsTable.RPC_ADDR));
+            .filter(address -> settings.isFlag(SettingsTable.RPC_ADDR));
     return DevCluster.start(
         rpcAddr,
         invocation.value(NODES),
@@ -220,9 +219,5 @@ final class AgentCommand {
           "cannot copy the keys of dev1, so the other nodes receive them by gossip: "
               + e.getMessage());
     }
-  }
-
-  private static boolean isFlag(Settings settings, Setting<?> setting) {
-    return settings.origin(setting).source() == Origin.Source.FLAG;
   }
 }

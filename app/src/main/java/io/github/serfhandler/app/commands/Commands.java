@@ -27,6 +27,7 @@ import io.github.serfhandler.app.commands.setup.LeaveCommand;
 import io.github.serfhandler.app.commands.setup.PrepareSerfCommand;
 import io.github.serfhandler.app.commands.setup.RemoveCommand;
 import io.github.serfhandler.app.commands.setup.RotateKeysCommand;
+import io.github.serfhandler.app.etcd.EtcdChange;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;

@@ -4,14 +4,13 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.dev.RunningClusters;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.files.StateFile;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -42,7 +41,7 @@ final class DevClusterHint implements BiConsumer<Command, Invocation> {
           "event",
           "__names");
 
-  private static final int CONNECT_MILLIS = 500;
+  private static final Duration TIMEOUT = Duration.ofMillis(500);
 
   @Override
   public void accept(Command command, Invocation invocation) {
@@ -62,8 +61,8 @@ final class DevClusterHint implements BiConsumer<Command, Invocation> {
     if (isMissing && directory == Origin.Source.ENVIRONMENT) {
       return true; // The terminal may still have the variables of a cluster that has stopped.
     } else if (command.settings().contains(SettingsTable.RPC_ADDR)) {
-      return settings.origin(SettingsTable.RPC_ADDR).source() != Origin.Source.FLAG
-          && !isListening(settings.value(SettingsTable.RPC_ADDR));
+      return !settings.isFlag(SettingsTable.RPC_ADDR)
+          && !LocalPorts.isOpen(settings.value(SettingsTable.RPC_ADDR), TIMEOUT);
     } else if (command.settings().contains(SettingsTable.API_LISTEN)) {
       return settings.get(SettingsTable.API_LISTEN).isEmpty();
     }
@@ -72,15 +71,5 @@ final class DevClusterHint implements BiConsumer<Command, Invocation> {
         ? !new AgentClient(settings).isRunning()
         : directory != Origin.Source.FLAG
             && Files.notExists(settings.value(SettingsTable.CONF_DIR).resolve(StateFile.FOLDER));
-  }
-
-  private static boolean isListening(InetSocketAddress address) {
-    try (Socket socket = new Socket()) {
-      socket.connect(
-          new InetSocketAddress(address.getHostString(), address.getPort()), CONNECT_MILLIS);
-      return true;
-    } catch (IOException e) {
-      return false; // The command reports the error itself.
-    }
   }
 }

@@ -3,7 +3,7 @@ package io.github.serfhandler.app.commands;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.dev.DevCluster;
-import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -55,7 +55,7 @@ final class DevSettings {
     if (own.get(SettingsTable.USES).isEmpty()) {
       own = own.with(SettingsTable.USES, List.of(), "--dev");
     }
-    if (isDefault(own, SettingsTable.API_KV)) {
+    if (own.isDefault(SettingsTable.API_KV)) {
       own = own.with(SettingsTable.API_KV, true, "--dev");
     }
     if (isThrowaway(own, !cluster.hasExamples())) {
@@ -100,11 +100,7 @@ final class DevSettings {
 
   /** Returns whether the node's data is deleted when it stops. */
   static boolean isThrowaway(Settings settings, boolean isEmpty) {
-    return isEmpty && isDefault(settings, SettingsTable.CONF_DIR);
-  }
-
-  private static boolean isDefault(Settings settings, Setting<?> setting) {
-    return settings.origin(setting).source() == Origin.Source.DEFAULT;
+    return isEmpty && settings.isDefault(SettingsTable.CONF_DIR);
   }
 
   /**
@@ -116,7 +112,7 @@ final class DevSettings {
     for (Path directory : List.of(own, Objects.requireNonNullElse(own.getParent(), own))) {
       String owner =
           new AgentClient(settings.with(SettingsTable.CONF_DIR, directory, "--dev"))
-              .saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse)
+              .knownNodes()
               .self();
       if (!owner.isEmpty() && !owner.equals(DevCluster.FIRST)) {
         throw new FailedException(
@@ -148,9 +144,8 @@ final class DevSettings {
           "the example nodes belong only to shop and blog; for other products, add --empty");
     }
     InetSocketAddress api = settings.value(SettingsTable.API_LISTEN);
-    InetAddress host = new InetSocketAddress(api.getHostString(), 0).getAddress();
-    if (settings.get(SettingsTable.API_TOKEN).isEmpty()
-        && (host == null || !host.isLoopbackAddress())) {
+
+    if (settings.get(SettingsTable.API_TOKEN).isEmpty() && !LocalPorts.isLoopback(api)) {
       warnings.add(
           "everyone who can reach %s can change this development node; to restrict that, add --api-token-file"
               .formatted(settings.text(SettingsTable.API_LISTEN)));

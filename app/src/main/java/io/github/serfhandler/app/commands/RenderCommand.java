@@ -84,14 +84,9 @@ final class RenderCommand {
             "",
             invocation::warn,
             invocation::warn);
-    List<String> failures = new ArrayList<>(result.failures());
-    failures.addAll(result.withoutInput());
+
     terminalNotes(StandardStreams.errIsTerminal(), result.updated()).forEach(invocation::note);
-    if (!failures.isEmpty()) {
-      throw new FailedException(String.join("; ", failures));
-    }
-    invocation.print(result.updated().isEmpty() ? "unchanged" : "updated");
-    return ExitStatus.DONE;
+    return MembersCommand.report(invocation, result);
   }
 
   /** Returns one line for each updated file; none without a terminal, as cron would mail them. */

@@ -4,7 +4,6 @@ import io.github.serfhandler.app.dev.ChildAgent;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.FileSetting;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -145,7 +144,7 @@ final class Welcome {
     } else if (!Files.notExists(SettingsLoader.DEFAULT_FILE)) {
       values.put(SettingsTable.CONFIG.variable(), "/dev/null");
     }
-    if (settings.origin(SettingsTable.CONF_DIR).source() == Origin.Source.FLAG) {
+    if (settings.isFlag(SettingsTable.CONF_DIR)) {
       values.put(
           SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
     }

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.StateFile;
@@ -15,6 +16,8 @@ import io.github.serfhandler.http.BlockingHttpClient;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.util.FileLock;
@@ -31,6 +34,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -157,6 +161,16 @@ public final class AgentClient {
    */
   public <T> T saved(String name, T missing, Function<JsonValue, T> parser) {
     return orElse(missing, () -> read(name).map(parser));
+  }
+
+  /** Returns the nodes that the daemon has saved; none if it has saved none. */
+  public KnownNodes knownNodes() {
+    return saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
+  }
+
+  /** Returns the problems that the daemon has last reported. */
+  public List<Problem> problems() {
+    return status(ProblemList.STATUS_FILE, List.of(), ProblemList::parse);
   }
 
   private static <T> T orElse(T missing, Supplier<Optional<T>> reader) {

@@ -15,6 +15,7 @@ import io.github.serfhandler.http.BlockingHttpClient.StatusException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Poller;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RelayClient implements SerfReader {
   private static final int MAX_BYTES = 64 * 1024 * 1024;
-  private static final long RETRY_MILLIS = 250;
+  private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   /** Added to {@code rpc.timeout}, so that the daemon can report a Serf agent that hangs. */
   private static final Duration MARGIN = Duration.ofSeconds(2);
@@ -120,7 +121,7 @@ public final class RelayClient implements SerfReader {
       throws IOException, InterruptedException {
     Duration timeout = settings.value(SettingsTable.RPC_TIMEOUT);
     BlockingHttpClient http = new BlockingHttpClient(MAX_BYTES, timeout.plus(MARGIN).plus(time));
-    long begin = System.nanoTime();
+    Poller poller = new Poller(timeout, RETRY_DELAY);
     while (true) {
       if (!new AgentClient(settings).isOwnedByDaemon(socket)) {
         throw refused(socket + " belongs to neither root nor the daemon's user", null);
@@ -128,10 +129,9 @@ public final class RelayClient implements SerfReader {
       try {
         return http.send(UnixDomainSocketAddress.of(socket), "localhost", "PUT", path, body);
       } catch (StatusException e) {
-        if (e.status() != 429 || System.nanoTime() - begin >= timeout.toNanos()) {
+        if (e.status() != 429 || !poller.awaitRetry()) {
           throw e;
         }
-        Thread.sleep(RETRY_MILLIS);
       }
     }
   }

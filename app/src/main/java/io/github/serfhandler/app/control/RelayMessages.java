@@ -19,7 +19,6 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -89,13 +88,13 @@ final class RelayMessages {
           "the payload has %d bytes, but the maximum is %d"
               .formatted(payload.length, MAX_PAYLOAD_BYTES));
     }
-    List<String> nodes = texts(json.required("nodes"));
+    List<String> nodes = Json.texts(json.required("nodes"));
     if (!QueryRequest.hasRoom(Payload.EMPTY, nodes)) {
       throw new IllegalArgumentException("the node filter does not fit into a query");
     }
     QueryRequest.Builder query = allowed(json.required("name").asText(), payload);
     if (!json.required("expected").equals(ALL_NODES)) {
-      query.expect(texts(json.required("expected")));
+      query.expect(Json.texts(json.required("expected")));
     }
     return query
         .filterNodes(nodes)
@@ -140,40 +139,32 @@ final class RelayMessages {
   }
 
   static JsonObject writeResponses(Map<String, Payload> responses) {
-    JsonObject.Builder json = JsonObject.builder();
-    responses.forEach((node, payload) -> json.put(node, base64(payload.bytes())));
-    return json.build();
+    return Json.toObject(responses, payload -> JsonValue.of(base64(payload.bytes())));
   }
 
   static Map<String, Payload> readResponses(JsonValue json) {
-    Map<String, Payload> responses = new HashMap<>();
-    json.asObject().members().forEach((node, text) -> responses.put(node, Payload.of(bytes(text))));
-    return responses;
+    return Json.toMap(json, text -> Payload.of(bytes(text)));
   }
 
   static JsonArray writeMembers(List<Member> members) {
-    List<JsonValue> all = new ArrayList<>();
-    for (Member member : members) {
-      JsonObject.Builder tags = JsonObject.builder();
-      member.tags().forEach(tags::put);
-      InetAddress address = member.addr();
-      all.add(
-          JsonObject.builder()
-              .put("name", member.name())
-              .put("address", address == null ? "" : base64(address.getAddress()))
-              .put("port", member.port())
-              .put("tags", tags.build())
-              .put("status", member.status().word())
-              .build());
-    }
-    return JsonArray.of(all);
+    return Json.toArray(members, RelayMessages::writeMember);
+  }
+
+  private static JsonValue writeMember(Member member) {
+    InetAddress address = member.addr();
+    return JsonObject.builder()
+        .put("name", member.name())
+        .put("address", address == null ? "" : base64(address.getAddress()))
+        .put("port", member.port())
+        .put("tags", Json.toObject(member.tags(), JsonValue::of))
+        .put("status", member.status().word())
+        .build();
   }
 
   static List<Member> readMembers(JsonValue json) {
     List<Member> members = new ArrayList<>();
     for (JsonValue member : json.asArray()) {
-      Map<String, String> tags = new HashMap<>();
-      member.required("tags").asObject().members().forEach((k, v) -> tags.put(k, v.asText()));
+
       byte[] address = bytes(member.required("address"));
       try {
         members.add(
@@ -181,17 +172,13 @@ final class RelayMessages {
                 member.required("name").asText(),
                 address.length == 0 ? null : InetAddress.getByAddress(address),
                 (int) member.required("port").asLong(),
-                tags,
+                Json.toMap(member.required("tags"), JsonValue::asText),
                 MemberStatus.ofWord(member.required("status").asText())));
       } catch (UnknownHostException e) {
         throw new IllegalArgumentException("a member has an invalid address", e);
       }
     }
     return members;
-  }
-
-  private static List<String> texts(JsonValue json) {
-    return Json.texts(json);
   }
 
   private static String base64(byte[] bytes) {

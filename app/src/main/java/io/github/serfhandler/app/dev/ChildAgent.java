@@ -3,6 +3,8 @@ package io.github.serfhandler.app.dev;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -98,8 +100,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
       InetSocketAddress rpc,
       String encryptKey,
       @Nullable InetSocketAddress join) {
-    JsonObject.Builder tags = JsonObject.builder();
-    nodeTags.forEach((tag, value) -> tags.put(tag, value));
+
     return JsonObject.builder()
         .put("node_name", name)
         .put("bind", address(gossip))
@@ -107,7 +108,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
         .put("encrypt_key", encryptKey)
         .put("profile", "local")
         .put("log_level", "info")
-        .put("tags", tags.build())
+        .put("tags", Json.toObject(nodeTags, JsonValue::of))
         // With start_join, the Serf agent would exit if the first attempt failed.
         .put("retry_join", JsonArray.ofTexts(join == null ? List.of() : List.of(address(join))))
         .put("retry_interval", "1s")

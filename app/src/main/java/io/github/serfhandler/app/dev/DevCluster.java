@@ -1,12 +1,11 @@
 package io.github.serfhandler.app.dev;
 
+import io.github.serfhandler.app.settings.LocalPorts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -233,7 +232,7 @@ public final class DevCluster implements AutoCloseable {
       if (ended
           && !isLate
           && agent.lastLogLine().contains("already in use")
-          && (wanted == null || isFree(wanted))) {
+          && (wanted == null || LocalPorts.isFree(wanted))) {
         // Another program took a port after it was found to be free.
         agents.remove(agent);
         agent.close();
@@ -273,7 +272,7 @@ public final class DevCluster implements AutoCloseable {
           ChildAgent.address(resolved)
               + " is not a loopback address; --dev listens only on loopback addresses, so remove --rpc-addr");
     }
-    if (!isFree(resolved)) {
+    if (!LocalPorts.isFree(resolved)) {
       throw new IOException(
           ChildAgent.address(resolved)
               + " is in use; --dev starts its own Serf agents and cannot use an existing one. Remove --rpc-addr to use a free port");
@@ -295,23 +294,11 @@ public final class DevCluster implements AutoCloseable {
   static InetSocketAddress freeAddress(InetAddress host, int port) throws IOException {
     for (int candidate = port; candidate < port + MAX_PORTS; candidate++) {
       InetSocketAddress address = new InetSocketAddress(host, candidate);
-      if (isFree(address)) {
+      if (LocalPorts.isFree(address)) {
         return address;
       }
     }
     throw new IOException(
         "%s has no free port at or above %d".formatted(host.getHostAddress(), port));
-  }
-
-  static boolean isFree(InetSocketAddress address) {
-    try (ServerSocket tcp = new ServerSocket();
-        DatagramSocket udp = new DatagramSocket(null)) {
-      tcp.setReuseAddress(true);
-      tcp.bind(address);
-      udp.bind(address);
-      return true;
-    } catch (IOException e) {
-      return false; // In use, or not permitted.
-    }
   }
 }

@@ -113,14 +113,11 @@ public record ClusterReport(
       Optional<Duration> maxCheckAge,
       UnaryOperator<SerfReader> pacing) {
     Clock clock = Clock.systemUTC();
-    List<Problem> saved =
-        isDaemonRunning
-            ? agent.status(ProblemList.STATUS_FILE, List.of(), ProblemList::parse)
-            : List.of();
+    List<Problem> saved = isDaemonRunning ? agent.problems() : List.of();
     KnownNodes before = knownNodes(settings);
     try (SerfReader client = pacing.apply(RelayClient.reader(settings))) {
       String self = client.agentName();
-      Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
+      Catalog members = Factories.catalog(settings, client.members());
       Snapshot snapshot = new Snapshot(self, members, View.EMPTY, Map.of());
       boolean isAlone =
           members.nodes().stream().noneMatch(node -> isAlive(node) && !node.name().equals(self));
@@ -280,7 +277,7 @@ public record ClusterReport(
 
   /** Returns the node list that the local daemon has saved; empty if there is none. */
   public static KnownNodes knownNodes(Settings settings) {
-    return new AgentClient(settings).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
+    return new AgentClient(settings).knownNodes();
   }
 
   /** Asynchronously queries the nodes for the reasons why instances are down. */

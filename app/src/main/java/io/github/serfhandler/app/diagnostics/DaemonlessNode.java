@@ -22,6 +22,7 @@ import io.github.serfhandler.handler.Self;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -31,6 +32,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -51,8 +53,8 @@ import java.util.stream.Stream;
  */
 public final class DaemonlessNode {
   private static final String STATUS_FILTER = "query:(" + NodeStatus.QUERY + ")?";
-  private static final long LATE_RUN_MILLIS = 8000;
-  private static final long POLL_MILLIS = 200;
+  private static final Duration LATE_RUN_TIMEOUT = Duration.ofSeconds(8);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final long MINUTE = Duration.ofMinutes(1).toMillis();
   private static final long MAX_INTERVAL = Duration.ofHours(1).toMillis();
 
@@ -143,19 +145,14 @@ public final class DaemonlessNode {
    * because another query would lengthen the queue of a slow node.
    */
   private boolean awaitRun() {
-    for (long waited = 0; waited < LATE_RUN_MILLIS; waited += POLL_MILLIS) {
-      List<Long> times = RunRecord.ofEvent(settings).times;
-      if (times.stream().anyMatch(time -> time >= now && time <= System.currentTimeMillis())) {
-        return true;
-      }
-      try {
-        Thread.sleep(POLL_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return false;
-      }
+    Predicate<Long> isNew = time -> time >= now && time <= System.currentTimeMillis();
+    try {
+      return new Poller(LATE_RUN_TIMEOUT, POLL_INTERVAL)
+          .await(() -> RunRecord.ofEvent(settings).times.stream().anyMatch(isNew));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
     }
-    return false;
   }
 
   /** Returns the problem of an {@code event} command that cannot do its work. */

@@ -148,14 +148,6 @@ public final class MachineProblems {
     return failures;
   }
 
-  /**
-   * Returns a problem if the settings file or a secret file has changed since this process read it.
-   */
-  public List<Problem> settings() {
-    read.keySet().forEach(FileEvents::track);
-    return changedSettings();
-  }
-
   /** Checks the free space, and whether this user may write to the directory. */
   public static List<Problem> disk(Path confDir) {
     Reactions.pollIn(DISK_INTERVAL);
@@ -180,7 +172,11 @@ public final class MachineProblems {
     return found;
   }
 
-  private List<Problem> changedSettings() {
+  /**
+   * Returns a problem if the settings file or a secret file has changed since this process read it.
+   */
+  public List<Problem> settings() {
+    read.keySet().forEach(FileEvents::track);
     return changed().stream()
         .limit(1)
         .map(

@@ -84,8 +84,7 @@ public final class Doctor {
     run("permissions", () -> WritableCodeCheck.run(settings, environment, found));
 
     Catalog catalog =
-        Factories.records(settings)
-            .apply(Catalog.of(report.map(AgentChecks.Report::members).orElse(List.of())));
+        Factories.catalog(settings, report.map(AgentChecks.Report::members).orElse(List.of()));
     run(
         "problems",
         () ->

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.membership.MemberChecks;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.Member;
@@ -9,7 +10,6 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.membership.JoinClient;
 import io.github.serfhandler.membership.JoinException;
-import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.problem.ProblemCode;
@@ -19,7 +19,6 @@ import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,8 +52,6 @@ final class InboundPortCheck {
 
   /** Longer than a member needs to find all ports blocked. */
   private static final long TIMEOUT_SECONDS = 10;
-
-  private static final Duration TOKEN_LIFE = Duration.ofHours(1);
 
   private InboundPortCheck() {}
 
@@ -105,8 +102,7 @@ final class InboundPortCheck {
   /** Returns the peer ports of other nodes: alive ones, then those that failed last. */
   private static Map<String, InetSocketAddress> candidates(
       Settings settings, List<Member> members, String self) {
-    KnownNodes known =
-        new AgentClient(settings).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
+    KnownNodes known = new AgentClient(settings).knownNodes();
     long now = System.currentTimeMillis();
     List<Member> sorted = new ArrayList<>(members);
     Collections.shuffle(sorted);
@@ -150,16 +146,7 @@ final class InboundPortCheck {
       Keyring keyring,
       InetSocketAddress serf,
       int peerPort) {
-    Clock clock = Clock.systemUTC();
-    JoinClient client =
-        new JoinClient(
-            JoinToken.issue(
-                keyring,
-                /* clusterId= */ 0,
-                clock.instant().plus(TOKEN_LIFE),
-                List.of(),
-                List.of()),
-            clock);
+    JoinClient client = MemberChecks.client(keyring);
     Map<String, CompletableFuture<Optional<List<String>>>> responses = new TreeMap<>();
     for (var member : members.entrySet().stream().limit(WITNESSES).toList()) {
       responses.put(

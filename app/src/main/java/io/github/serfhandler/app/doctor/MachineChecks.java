@@ -1,24 +1,25 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.dev.Executables;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.http.BlockingHttpClient;
+import io.github.serfhandler.http.ClientResponse;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.TimedExchange;
+import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.Socket;
-import java.net.URI;
-import java.net.URL;
 import java.net.UnknownHostException;
+import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ import java.util.stream.Stream;
 final class MachineChecks {
   private static final Instant OLDEST = Instant.parse("2026-01-01T00:00:00Z");
 
-  private static final int CONNECT_MILLIS = 2000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_BYTES = 65_536;
   private static final long LOOKUP_SECONDS = 5;
 
@@ -108,7 +109,7 @@ final class MachineChecks {
       return;
     }
     boolean tls = settings.get(SettingsTable.API_CERT_FILE).isPresent();
-    if (tls ? isOpen(listen) : get(hostPort, "/health/live").startsWith("live")) {
+    if (tls ? LocalPorts.isOpen(listen, TIMEOUT) : isLive(listen, hostPort)) {
       found.ok("api", "responds at " + hostPort);
     } else if (!found.isReported(hostPort, ProblemCode.LISTEN_FAILED)) {
       found.warn(
@@ -135,7 +136,7 @@ final class MachineChecks {
             (setting, what) ->
                 settings
                     .get(setting)
-                    .filter(listen -> !isLocal(listen))
+                    .filter(listen -> !LocalPorts.isLoopback(listen))
                     .ifPresent(listen -> open.add(settings.text(setting) + " (" + what + ")")));
     Collections.sort(open);
     found.ok(
@@ -161,27 +162,24 @@ final class MachineChecks {
   }
 
   private static boolean isExposed(Settings settings, Setting<InetSocketAddress> listen) {
-    return settings.get(listen).filter(address -> !isLocal(address)).isPresent();
+    return settings.get(listen).filter(address -> !LocalPorts.isLoopback(address)).isPresent();
   }
 
-  private static boolean isLocal(InetSocketAddress listen) {
-    InetAddress address =
-        new InetSocketAddress(listen.getHostString(), listen.getPort()).getAddress();
-    return address != null && address.isLoopbackAddress();
-  }
-
-  /** Returns the start of an API response body; empty if the request fails. */
-  private static String get(String hostPort, String path) {
+  /** Returns whether serf-handler responds to a liveness request. */
+  private static boolean isLive(InetSocketAddress listen, String hostPort) {
+    // With HTTP/1.0, the response is never chunked.
+    List<String> headers = List.of("Host: " + hostPort);
+    byte[] request = BlockingHttpClient.request("GET /health/live HTTP/1.0", headers, new byte[0]);
     try {
-      URL url = URI.create("http://" + hostPort + path).toURL();
-      HttpURLConnection connection = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
-      connection.setConnectTimeout(CONNECT_MILLIS);
-      connection.setReadTimeout(CONNECT_MILLIS);
-      try (InputStream body = connection.getInputStream()) {
-        return new String(body.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
-      }
-    } catch (IOException e) {
-      return "";
+      byte[] bytes = TimedExchange.run(LocalPorts.resolve(listen), request, MAX_BYTES, TIMEOUT);
+      ClientResponse response = ClientResponse.read(new ByteArrayInputStream(bytes));
+      String body = new String(response.body().readAllBytes(), StandardCharsets.UTF_8);
+      return response.status() == 200 && body.startsWith("live");
+    } catch (IOException | UnresolvedAddressException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
     }
   }
 
@@ -189,17 +187,7 @@ final class MachineChecks {
   static boolean hasPorts(Settings settings) {
     return Stream.of(SettingsTable.API_LISTEN, SettingsTable.DNS_LISTEN)
         .flatMap(setting -> settings.get(setting).stream())
-        .allMatch(MachineChecks::isOpen);
-  }
-
-  private static boolean isOpen(InetSocketAddress listen) {
-    try (Socket socket = new Socket()) {
-      socket.connect(
-          new InetSocketAddress(listen.getHostString(), listen.getPort()), CONNECT_MILLIS);
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
+        .allMatch(listen -> LocalPorts.isOpen(listen, TIMEOUT));
   }
 
   /**
@@ -213,7 +201,7 @@ final class MachineChecks {
     String hostPort = settings.text(SettingsTable.DNS_LISTEN);
     if (found.isReported(hostPort, ProblemCode.LISTEN_FAILED)) {
       return;
-    } else if (!isOpen(listen)) {
+    } else if (!LocalPorts.isOpen(listen, TIMEOUT)) {
       found.warn(
           "dns",
           "no DNS server responds at " + hostPort,

@@ -134,12 +134,8 @@ record SerfSettings(List<Entry> entries) {
     Map<String, JsonValue> members = JsonValue.parse(Files.readAllBytes(file)).asObject().members();
     members.forEach(
         (name, value) -> {
-          List<JsonValue> texts = new ArrayList<>();
-          if (value instanceof JsonArray array) {
-            array.forEach(texts::add);
-          } else {
-            texts.add(value);
-          }
+          List<JsonValue> texts =
+              value instanceof JsonArray array ? array.elements() : List.of(value);
           for (JsonValue text : texts) {
             if (text instanceof JsonText) {
               found.add(new Entry(name, text.asText(), origin));

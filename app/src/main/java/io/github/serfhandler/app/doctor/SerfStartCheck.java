@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -14,6 +15,7 @@ import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.SocketTable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -58,10 +60,6 @@ public final class SerfStartCheck {
   /** Matches the program in the output of systemctl, and in the unit that init and join write. */
   static final Pattern PROGRAM = Pattern.compile("ExecStart=(?:\\{ path=|\")(/.+?)(?: ;|\")");
 
-  /** Matches a socket that listens on the gossip port, in the tables of {@code /proc/net}. */
-  private static final Pattern LISTENER =
-      Pattern.compile(":%04X 0+:0000 ".formatted(NodeFiles.SERF_PORT));
-
   private final Machine machine;
   private final boolean isManaged;
   private final UnaryOperator<List<String>> programs;
@@ -85,7 +83,7 @@ public final class SerfStartCheck {
    */
   public static Optional<Problem> run(Settings settings, String error) {
     Machine machine = Machine.local();
-    if (!usesSystemAgent(settings) || !Files.isDirectory(machine.path("/run/systemd/system"))) {
+    if (!usesSystemAgent(settings) || !machine.hasSystemd()) {
       return Optional.empty();
     }
     boolean wasListening = isListening(settings);
@@ -98,9 +96,8 @@ public final class SerfStartCheck {
   }
 
   private static boolean isListening(Settings settings) {
-    InetSocketAddress rpc = settings.value(SettingsTable.RPC_ADDR);
-    InetSocketAddress resolved = new InetSocketAddress(rpc.getHostString(), rpc.getPort());
-    return ConnectProbe.failures(Map.of("rpc", resolved), TIMEOUT).isEmpty();
+    InetSocketAddress rpc = LocalPorts.resolve(settings.value(SettingsTable.RPC_ADDR));
+    return ConnectProbe.failures(Map.of("rpc", rpc), TIMEOUT).isEmpty();
   }
 
   /** Returns whether the RPC address is the default, or a local one from the system's settings. */
@@ -187,19 +184,22 @@ public final class SerfStartCheck {
 
   private Optional<Problem> port() {
     return Stream.of("tcp", "udp")
-        .filter(
-            protocol ->
-                isManaged
-                    && LISTENER
-                        .matcher(
-                            read("/proc/net/" + protocol) + read("/proc/net/" + protocol + "6"))
-                        .find())
+        .filter(protocol -> isManaged && hasListener(protocol))
         .findFirst()
         .map(
             protocol ->
                 SerfLog.problem(
                     "another program uses the port %d/%s".formatted(NodeFiles.SERF_PORT, protocol),
                     SerfLog.FREE_PORT));
+  }
+
+  private boolean hasListener(String protocol) {
+    try {
+      return SocketTable.read(machine.path("/proc/net"), protocol, NodeFiles.SERF_PORT).stream()
+          .anyMatch(SocketTable.Entry::isListening);
+    } catch (IOException e) {
+      return false; // This user cannot tell.
+    }
   }
 
   private String read(String file) {

@@ -28,24 +28,15 @@ import java.util.regex.Pattern;
  * <p>For a command, it checks the program, and also the script if the program is a common
  * interpreter. For shell text, it checks each command that begins with a plain name. It does not
  * follow what a script calls or a template includes.
+ *
+ * @param user the ID of the daemon's user
  */
-final class WritableCodeCheck {
+record WritableCodeCheck(Map<String, String> environment, int user, Findings found) {
   private static final Pattern INTERPRETER =
       Pattern.compile("(?:.*/)?(?:(?:ba|da|k|z)?sh|python[0-9.]*|perl|ruby|node|php|exec|env)");
 
   private static final Pattern COMMAND_END = Pattern.compile("[;&|\\n]+");
   private static final Pattern PLAIN = Pattern.compile("[\\w./+-]+");
-
-  private final Map<String, String> environment;
-  private final int user;
-  private final Findings found;
-
-  /** Creates the check for a daemon that runs with the given user ID. */
-  WritableCodeCheck(Map<String, String> environment, int user, Findings found) {
-    this.environment = environment;
-    this.user = user;
-    this.found = found;
-  }
 
   /** Runs the check for the running daemon's user, or else for the owner of its directory. */
   static void run(Settings settings, Map<String, String> environment, Findings found) {

@@ -118,10 +118,9 @@ public final class StderrLogger implements System.Logger {
     StringBuilder line = LogLine.of(now, level, full).append('\n').append(trace);
     OutputStream stream = StderrLoggerFinder.target;
     try {
-      synchronized (stream) {
-        stream.write(line.toString().getBytes(StandardCharsets.UTF_8));
-        stream.flush();
-      }
+
+      stream.write(line.toString().getBytes(StandardCharsets.UTF_8));
+      stream.flush();
     } catch (IOException closed) {
       // Standard error is closed: there is no place left to report it.
     }

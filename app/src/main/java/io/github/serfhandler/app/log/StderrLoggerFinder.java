@@ -5,6 +5,8 @@ import io.github.serfhandler.util.MetricSink;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
@@ -14,7 +16,11 @@ import java.util.function.Consumer;
  */
 public final class StderrLoggerFinder extends System.LoggerFinder {
   static volatile System.Logger.Level minLevel = System.Logger.Level.INFO;
-  static volatile OutputStream target = new FileOutputStream(FileDescriptor.err);
+
+  /** The lock of the print stream keeps long entries of different threads apart. */
+  static volatile OutputStream target =
+      new PrintStream(new FileOutputStream(FileDescriptor.err), false, StandardCharsets.UTF_8);
+
   static volatile Consumer<Incident> incidents = incident -> {};
 
   /** Called by Java's service loader. */
@@ -25,8 +31,8 @@ public final class StderrLoggerFinder extends System.LoggerFinder {
   }
 
   /**
-   * Redirects all loggers to a stream. Each line is written together with its stack trace in one
-   * call.
+   * Redirects all loggers to a thread-safe stream. Each line is written together with its stack
+   * trace in one call.
    */
   public static void redirect(OutputStream stream) {
     target = stream;

@@ -34,7 +34,7 @@ public final class ConfigStoreSettings {
   }
 
   private static OptionalInt mode(Settings settings) {
-    return settings.origin(SettingsTable.CONFIG_MODE).source() == Origin.Source.DEFAULT
+    return settings.isDefault(SettingsTable.CONFIG_MODE)
         ? OptionalInt.empty()
         : OptionalInt.of(settings.value(SettingsTable.CONFIG_MODE));
   }

@@ -1,8 +1,10 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
@@ -78,8 +80,7 @@ public final class Factories {
   /** Returns whether the RPC key is only in a file that this user has no permission to read. */
   public static boolean isRpcKeyDenied(Settings settings) {
     Optional<Path> file = settings.get(SettingsTable.RPC_AUTH_FILE);
-    if (file.isEmpty()
-        || settings.origin(SettingsTable.RPC_AUTH).source() != Origin.Source.DEFAULT) {
+    if (file.isEmpty() || !settings.isDefault(SettingsTable.RPC_AUTH)) {
       return false;
     }
     try {
@@ -237,9 +238,7 @@ public final class Factories {
    */
   public static Optional<InetSocketAddress> peerListen(Settings settings) {
     Optional<InetSocketAddress> listen =
-        settings
-            .get(SettingsTable.PEER_LISTEN)
-            .map(address -> new InetSocketAddress(address.getHostString(), address.getPort()));
+        settings.get(SettingsTable.PEER_LISTEN).map(LocalPorts::resolve);
     if (listen.isPresent() && listen.get().isUnresolved()) {
       throw new SettingsException(
           List.of(
@@ -277,6 +276,11 @@ public final class Factories {
   public static NodeRecords records(Settings settings) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     return NodeRecords.read(store(notice -> {}), confDir, settings.value(SettingsTable.EVENTS));
+  }
+
+  /** Returns the catalog of some members, with the services in their saved records. */
+  public static Catalog catalog(Settings settings, List<Member> members) {
+    return records(settings).apply(Catalog.of(members));
   }
 
   /**

@@ -147,7 +147,7 @@ public final class Settings {
    */
   public Map<String, String> variables() {
     Map<String, String> variables = new HashMap<>();
-    if (origin(SettingsTable.RPC_ADDR).source() != Origin.Source.DEFAULT) {
+    if (!isDefault(SettingsTable.RPC_ADDR)) {
       variables.put(SettingsTable.RPC_ADDR.variable(), text(SettingsTable.RPC_ADDR));
     }
     for (Setting<Path> file : List.of(SettingsTable.CONFIG, SettingsTable.RPC_AUTH_FILE)) {
@@ -158,6 +158,16 @@ public final class Settings {
       }
     }
     return variables;
+  }
+
+  /** Returns whether no file, variable or flag sets a setting. */
+  public boolean isDefault(Setting<?> setting) {
+    return origin(setting).source() == Origin.Source.DEFAULT;
+  }
+
+  /** Returns whether the value of a setting comes from the command line. */
+  public boolean isFlag(Setting<?> setting) {
+    return origin(setting).source() == Origin.Source.FLAG;
   }
 
   /** Returns where the value of a setting is from. */

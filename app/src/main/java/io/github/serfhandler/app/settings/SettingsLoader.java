@@ -8,7 +8,6 @@ import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.util.advice.ForeignFile;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import io.github.serfhandler.util.advice.SuspectText;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -389,7 +388,7 @@ public final class SettingsLoader {
         && value(SettingsTable.API_LISTEN) instanceof InetSocketAddress address
         && value(SettingsTable.API_TOKEN) == null
         && !(value(SettingsTable.API_CLIENT_NETWORKS) instanceof List<?> list && !list.isEmpty())
-        && !isLoopback(address)
+        && !LocalPorts.isLoopback(address)
         && !(isDevelopment() && flags.containsKey(SettingsTable.API_LISTEN.flag()))) {
       problem(
           SettingsTable.API_LISTEN,
@@ -454,11 +453,6 @@ public final class SettingsLoader {
       set(SettingsTable.ETCD_USER, text.substring(0, colon), origin);
       set(SettingsTable.ETCD_PASSWORD, text.substring(colon + 1), origin);
     }
-  }
-
-  private static boolean isLoopback(InetSocketAddress address) {
-    InetAddress resolved = new InetSocketAddress(address.getHostString(), 0).getAddress();
-    return resolved != null && resolved.isLoopbackAddress();
   }
 
   private void requireDistinctServices() {

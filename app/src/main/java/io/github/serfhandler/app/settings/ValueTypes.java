@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.validation.SchemaException;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.source.KeyLayout;
@@ -112,6 +113,21 @@ public final class ValueTypes {
           throw new InvalidValueException(text, reason + "; the allowed range is " + range());
         }
         return (int) number;
+      }
+    };
+  }
+
+  /** Returns the type of a configuration key's version number. */
+  public static ValueType<Long> version() {
+    return new ValueType<>("N") {
+      @Override
+      public Long parse(String text) {
+        long number = Version.parseNumber(text);
+        if (number < 0) {
+          throw new InvalidValueException(
+              text, "is not a version number; use an integer from 0 to " + Version.MAX_NUMBER);
+        }
+        return number;
       }
     };
   }

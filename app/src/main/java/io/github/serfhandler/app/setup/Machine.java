@@ -2,6 +2,8 @@ package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.FilePermissions;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -124,6 +126,16 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     }
   }
 
+  /** Fails unless a command has read the settings file of the service. */
+  public void requireServiceSettings(String command, Settings settings) throws IOException {
+    Path used = settings.get(SettingsTable.CONFIG).orElse(Path.of("/dev/null"));
+    if (!Files.isSameFile(used, path(NodeFiles.SETTINGS))) {
+      throw new FailedException(
+          "%s configures the service, which reads %s and not %s; run it without --config and SERF_HANDLER_CONFIG"
+              .formatted(command, NodeFiles.SETTINGS, used));
+    }
+  }
+
   /** Returns whether a unit is running or about to be restarted. */
   public boolean isActive(String unit) throws InterruptedException {
     List<String> state = programs.run(List.of(serviceManager(), "is-active", unit)).output();
@@ -157,7 +169,7 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
   /** Returns the value of a property of a unit; empty if it has none. */
   public String property(String unit, String name) throws InterruptedException {
     List<String> argv = List.of(serviceManager(), "show", "--property=" + name, "--value", unit);
-    return String.join("", programs.run(argv).output());
+    return String.join("", programs.run(argv).output()).strip();
   }
 
   /** Returns the last lines that the processes of a unit have logged, joined into one line. */

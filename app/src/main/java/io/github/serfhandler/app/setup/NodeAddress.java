@@ -4,7 +4,6 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -72,8 +71,7 @@ public final class NodeAddress {
   /** The only node of a cluster has no network that it could leave. */
   private static boolean leadsToMembers(InetAddress source, AgentClient daemon) {
     Map<String, InetSocketAddress> members =
-        new HashMap<>(
-            daemon.saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse).addressesOfMembers());
+        new HashMap<>(daemon.knownNodes().addressesOfMembers());
     if (members.isEmpty()) {
       return true;
     }

@@ -6,7 +6,6 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
@@ -16,6 +15,7 @@ import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.membership.JoinEndpoint;
 import io.github.serfhandler.membership.NodeIdentity;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
@@ -83,7 +83,7 @@ public final class NodeInspector {
 
   /** Returns the other nodes as the daemon has saved them. */
   public KnownNodes knownNodes() {
-    return new AgentClient(settings()).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
+    return new AgentClient(settings()).knownNodes();
   }
 
   /** Returns the identity that the daemon has saved. */
@@ -128,13 +128,11 @@ public final class NodeInspector {
    * error, because a service is announced only after its first check.
    */
   public void awaitAnnounced() throws InterruptedException {
-    long end = System.nanoTime() + ANNOUNCE_TIMEOUT.toNanos();
+    Poller poller = new Poller(ANNOUNCE_TIMEOUT, POLL_INTERVAL);
     long registered =
         new AgentClient(settings())
             .status(ServiceMonitor.STATUS_FILE, 0L, NodeInspector::countServices);
-    while (registered > 0 && announced() < registered && end - System.nanoTime() > 0) {
-      Thread.sleep(POLL_INTERVAL.toMillis());
-    }
+    poller.await(() -> registered == 0 || announced() >= registered);
   }
 
   /** Counts the endpoints. The entry for the checks of the node has no product. */
@@ -151,8 +149,7 @@ public final class NodeInspector {
     return self()
         .map(
             self ->
-                JoinEndpoint.servicesOf(
-                    self.name(), Factories.records(settings()).apply(Catalog.of(List.of(self)))))
+                JoinEndpoint.servicesOf(self.name(), Factories.catalog(settings(), List.of(self))))
         .orElse(0);
   }
 }

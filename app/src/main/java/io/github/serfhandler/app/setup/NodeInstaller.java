@@ -3,7 +3,6 @@ package io.github.serfhandler.app.setup;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -15,6 +14,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.dispatch.MembersFile;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NodeIdentity;
+import io.github.serfhandler.schedule.Poller;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -116,7 +116,7 @@ public final class NodeInstaller {
   /** Resolves a relative {@code conf_dir} as the service does, against its working directory. */
   Settings ofService(Settings settings) {
     Path confDir = machine.path(NodeFiles.CONF_DIR);
-    if (settings.origin(SettingsTable.CONF_DIR).source() != Origin.Source.DEFAULT) {
+    if (!settings.isDefault(SettingsTable.CONF_DIR)) {
       confDir = confDir.resolve(settings.value(SettingsTable.CONF_DIR));
     }
     return settings.with(SettingsTable.CONF_DIR, confDir, NodeFiles.SETTINGS);
@@ -266,22 +266,20 @@ public final class NodeInstaller {
 
   private void await(String unit, String action, Duration timeout, BooleanSupplier isDone)
       throws InterruptedException {
-    long begin = System.nanoTime();
+    Poller poller = new Poller(timeout, NodeInspector.POLL_INTERVAL);
     int restarts = machine.restarts(unit);
     while (!isDone.getAsBoolean()) {
-      boolean isLate = System.nanoTime() - begin > timeout.toNanos();
-      if (isLate || machine.restarts(unit) > restarts + 1) {
+      if (machine.restarts(unit) > restarts + 1 || !poller.awaitRetry()) {
         throw new FailedException(
             "%s did not %s%s; %s"
                 .formatted(
                     machine.unitName(unit),
                     action,
-                    isLate ? " within " + timeout.toSeconds() + " s" : "",
+                    poller.hasExpired() ? " within " + timeout.toSeconds() + " s" : "",
                     machine.isContainer()
                         ? "see the container's log"
                         : "its log ends with: " + machine.lastLog(unit)));
       }
-      Thread.sleep(NodeInspector.POLL_INTERVAL.toMillis());
     }
   }
 }

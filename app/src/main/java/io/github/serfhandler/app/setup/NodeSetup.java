@@ -1,7 +1,6 @@
 package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -48,19 +47,6 @@ public record NodeSetup(
   /** The name of the file. */
   public static final String FILE = "cluster.json";
 
-  /** Creates a setup without DNS names. */
-  public NodeSetup(
-      long clusterId,
-      boolean isFounder,
-      AddressChoice advertise,
-      String name,
-      List<String> products,
-      String zone,
-      boolean isEphemeral,
-      Optional<SigningPolicy> signing) {
-    this(clusterId, isFounder, advertise, name, products, zone, isEphemeral, signing, List.of());
-  }
-
   /** Reads the file; empty if it does not exist. */
   public static Optional<NodeSetup> read(Path file) throws IOException {
     if (Files.notExists(file)) {
@@ -79,10 +65,7 @@ public record NodeSetup(
               Json.isTrue(json, "ephemeral"),
               json.member("trusted")
                   .map(keys -> SigningPolicy.parse(keys.asText(), json.required("fleet").asText())),
-              json.member("hosts").stream()
-                  .flatMap(all -> all.asArray().elements().stream())
-                  .map(host -> JoinHost.parse(host.asText()))
-                  .toList()));
+              Json.toList(Json.array(json, "hosts"), host -> JoinHost.parse(host.asText()))));
     } catch (JsonException | IllegalArgumentException e) {
       throw new FailedException(
           "%s is damaged: %s; delete it, and run serf-handler join with a new token"
@@ -108,7 +91,7 @@ public record NodeSetup(
         settings.text(SettingsTable.CONFIG_FLEET).equals(signing.get().clusterName());
     return Stream.<Setting<?>>of(SettingsTable.CONFIG_TRUSTED, SettingsTable.CONFIG_FLEET)
         .filter(one -> !(one.equals(SettingsTable.CONFIG_TRUSTED) ? hasSameKeys : hasSameName))
-        .filter(one -> settings.origin(one).source() != Origin.Source.DEFAULT)
+        .filter(one -> !settings.isDefault(one))
         .filter(one -> !NodeFiles.isDropIn(settings.origin(one)))
         .findFirst()
         .map(

@@ -3,16 +3,15 @@ package io.github.serfhandler.app.commands;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.commands.config.FakeProductNodes;
+import io.github.serfhandler.app.etcd.EtcdChange;
 import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonValue;
@@ -239,20 +238,6 @@ class EtcdCommandTest {
       assertThat(run.out()).isEqualTo("propagated\n");
       assertThat(run.err()).contains("whether a node has stored it is unknown");
     }
-  }
-
-  @Test
-  void readsTheLastChangeOfAnEarlierRelease() throws IOException {
-    Path file = Files.writeString(temp.resolve("db"), "7@1 13\n");
-    List<IOException> errors = new ArrayList<>();
-    try (LastChange last = new LastChange(file, errors::add)) {
-      assertThatThrownBy(() -> last.requireNotSuperseded("7@1", 12))
-          .isInstanceOf(RejectedException.class);
-      last.requireNotSuperseded("7@1", 13);
-      last.requireNotSuperseded("7@2", 12); // etcd may have been rebuilt.
-      assertThat(last.offset()).isZero();
-    }
-    assertThat(errors).isEmpty();
   }
 
   @Test

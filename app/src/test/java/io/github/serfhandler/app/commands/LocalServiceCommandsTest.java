@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.app.commands.service.DrainWait;
 import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.control.CommandRoutes;
+import io.github.serfhandler.app.drain.DrainWait;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;

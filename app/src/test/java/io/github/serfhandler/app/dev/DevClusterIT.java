@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
@@ -55,7 +56,7 @@ class DevClusterIT {
     }
     assertThat(directory).doesNotExist();
     for (ChildAgent node : nodes) {
-      assertThat(DevCluster.isFree(node.rpcAddr())).isTrue();
+      assertThat(LocalPorts.isFree(node.rpcAddr())).isTrue();
     }
   }
 
@@ -199,7 +200,7 @@ class DevClusterIT {
   void canBeStoppedWhileStarting() {
     InetSocketAddress rpc = rpc(5);
     assertThatThrownBy(() -> start(rpc, 9, () -> true)).isInstanceOf(InterruptedException.class);
-    assertThat(DevCluster.isFree(rpc)).isTrue();
+    assertThat(LocalPorts.isFree(rpc)).isTrue();
   }
 
   @Test

@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,15 +38,15 @@ class PortOwnerTest {
   })
   void findsTheUserOfTheSocketThatListens(String local, String state, String address, int user)
       throws IOException {
-    Path table =
-        Files.writeString(
-            folder.resolve("tcp"),
-            """
+
+    Files.writeString(
+        folder.resolve("tcp"),
+        """
               sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
                0: %s 00000000:0000 %s 00000000:00000000 00:00000000 00000000  1000        0 4711 1
             """
-                .formatted(local, state));
-    assertThat(PortOwner.of(new InetSocketAddress(address, 8500), List.of(folder, table)))
+            .formatted(local, state));
+    assertThat(PortOwner.of(new InetSocketAddress(address, 8500), folder))
         .isEqualTo(user < 0 ? OptionalInt.empty() : OptionalInt.of(user));
   }
 

@@ -116,7 +116,7 @@ class SerfStartCheckTest {
   @Test
   void findsCausesWithoutTheJournal() throws IOException {
     assertThat(diagnose()).endsWith("sudo serf-handler status");
-    write("/proc/net/udp", "1: 00000000:1F0A 00000000:0000 07");
+    write("/proc/net/udp", "1: 00000000:1F0A 00000000:0000 07 0:0 00:0 0   101 0 4711");
     assertThat(diagnose()).contains("port 7946/udp");
     write(NodeFiles.KEYRING, "[");
     assertThat(diagnose()).contains("damaged: " + NodeFiles.KEYRING);

@@ -103,7 +103,8 @@ class FrozenNodeFilesTest {
                 List.of("shop", "blog"),
                 isFifth ? "" : "berlin",
                 /* isEphemeral= */ false,
-                Optional.empty()));
+                Optional.empty(),
+                List.of()));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
         .contains(Path.of("/run/docker.sock"));
@@ -128,7 +129,8 @@ class FrozenNodeFilesTest {
                 List.of("shop"),
                 isFifth ? "" : "paris",
                 /* isEphemeral= */ false,
-                Optional.empty()));
+                Optional.empty(),
+                List.of()));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 

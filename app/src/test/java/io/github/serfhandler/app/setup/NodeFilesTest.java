@@ -34,7 +34,8 @@ class NodeFilesTest {
           List.of("shop"),
           "fra",
           /* isEphemeral= */ true,
-          Optional.of(POLICY));
+          Optional.of(POLICY),
+          List.of());
 
   @Test
   void keepsTheDnsNamesOfTheToken(@TempDir Path folder) throws IOException {

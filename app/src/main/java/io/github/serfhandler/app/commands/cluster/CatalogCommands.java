@@ -7,7 +7,6 @@ import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Catalog;
@@ -87,14 +86,12 @@ public final class CatalogCommands {
     Settings settings = invocation.settings();
     // Only flags select one node's view; products in the settings file just describe this node.
     boolean isView =
-        settings.origin(SettingsTable.PRODUCTS).source() == Origin.Source.FLAG
-            || settings.origin(SettingsTable.OBSERVE).source() == Origin.Source.FLAG;
+        settings.isFlag(SettingsTable.PRODUCTS) || settings.isFlag(SettingsTable.OBSERVE);
     // Registered metadata is included only in JSON, because a table has no room for it.
     boolean isJson = invocation.value(Rows.FORMAT);
     try (SerfReader client = RelayClient.reader(settings)) {
       Catalog members =
-          Factories.records(settings)
-              .apply(Catalog.of(client.members()))
+          Factories.catalog(settings, client.members())
               .withFailOpen(settings.value(SettingsTable.FAIL_OPEN));
       Catalog catalog =
           isJson
@@ -330,8 +327,7 @@ public final class CatalogCommands {
 
   private static int nodes(Invocation invocation) {
     try (SerfReader client = RelayClient.reader(invocation.settings())) {
-      Catalog members =
-          Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
+      Catalog members = Factories.catalog(invocation.settings(), client.members());
       boolean isJson = invocation.value(Rows.FORMAT);
       nodes(members, isJson).print(invocation);
       if (!isJson && members.nodes().stream().anyMatch(node -> !node.down().isEmpty())) {

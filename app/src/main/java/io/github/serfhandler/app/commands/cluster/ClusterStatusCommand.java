@@ -5,10 +5,10 @@ import io.github.serfhandler.app.cli.Command.WrongSettings;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.ProgressThrottle;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.StopSignal;
-import io.github.serfhandler.app.commands.config.ProgressThrottle;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
@@ -92,7 +92,7 @@ public final class ClusterStatusCommand {
     this.progress =
         invocation.value(WATCH)
             ? new ProgressWait(Optional.empty(), line -> {})
-            : new ProgressWait(invocation.given(TIMEOUT), ProgressThrottle.display(invocation));
+            : ProgressThrottle.start(invocation, invocation.given(TIMEOUT));
   }
 
   public static Command command() {

@@ -97,6 +97,11 @@ public final class MembersCommand implements Command.Work {
             "",
             invocation::warn,
             failedReloads.andThen(invocation::warn));
+    return report(invocation, result);
+  }
+
+  /** Prints whether a pass has updated any file, or fails if it could not write one. */
+  public static int report(Invocation invocation, PassResult result) {
     List<String> failures = new ArrayList<>(result.failures());
     failures.addAll(result.withoutInput());
     if (!failures.isEmpty()) {

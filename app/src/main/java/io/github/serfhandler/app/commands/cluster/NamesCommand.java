@@ -29,7 +29,7 @@ public final class NamesCommand {
   private static int run(Invocation invocation) {
     List<String> args = invocation.arguments();
     try (SerfReader client = RelayClient.reader(invocation.settings())) {
-      Catalog all = Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
+      Catalog all = Factories.catalog(invocation.settings(), client.members());
       boolean isLocal = Set.of("drain", "undrain", "tags remove").contains(args.get(0));
       List<Node> nodes = isLocal ? all.node(client.agentName()).stream().toList() : all.nodes();
       names(nodes, args.get(1), args.get(2)).forEach(invocation::print);

@@ -5,28 +5,12 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.config.backup.ExportCommand;
 import io.github.serfhandler.app.commands.config.backup.ImportCommand;
-import io.github.serfhandler.app.settings.InvalidValueException;
-import io.github.serfhandler.app.settings.ValueType;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Version;
 import org.jspecify.annotations.Nullable;
 
 /** The commands of the group {@code config}, and the arguments that they share. Stateless. */
 public final class ConfigCommands {
-  /** The value type for version numbers. */
-  static final ValueType<Long> NUMBER =
-      new ValueType<>("N") {
-        @Override
-        public Long parse(String text) {
-          long number = Version.parseNumber(text);
-          if (number < 0) {
-            throw new InvalidValueException(
-                text, "is not a version number; use an integer from 0 to " + Version.MAX_NUMBER);
-          }
-          return number;
-        }
-      };
 
   private ConfigCommands() {}
 

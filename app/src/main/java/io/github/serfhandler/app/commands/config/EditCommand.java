@@ -5,7 +5,9 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
-import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.publish.LocalCopy;
+import io.github.serfhandler.app.publish.OutdatedException;
+import io.github.serfhandler.app.publish.Publication;
 import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfException;
@@ -20,7 +22,6 @@ import io.github.serfhandler.util.TextDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 
@@ -33,22 +34,12 @@ import java.util.Optional;
  * still prevents it from overwriting a newer version. If the content is invalid, the editor opens
  * again with the reason in the first line.
  */
-final class EditCommand {
+record EditCommand(Invocation invocation, Key key, Update base) {
   /** Prefix of the comment in the first line. */
   private static final String COMMENT = "// serf-handler: ";
 
   /** An editor that exits within this time probably did not wait for the user. */
   private static final Duration MIN_EDIT_TIME = Duration.ofSeconds(1);
-
-  private final Invocation invocation;
-  private final Key key;
-  private final Update base;
-
-  private EditCommand(Invocation invocation, Key key, Update base) {
-    this.invocation = invocation;
-    this.key = key;
-    this.base = base;
-  }
 
   static Command command(Map<String, String> environment) {
     return PublishCommands.command(
@@ -56,7 +47,7 @@ final class EditCommand {
             "opens a key in an editor and publishes the result",
             invocation -> edit(invocation, environment))
         .arguments("PRODUCT KEY")
-        .options(Publication.ROLLING_OPTIONS.toArray(new Setting<?>[0]));
+        .options(Publication.ROLLING_OPTIONS);
   }
 
   private static int edit(Invocation invocation, Map<String, String> environment)
@@ -74,7 +65,7 @@ final class EditCommand {
   private static Update base(Key key, LocalCopy local, Invocation invocation)
       throws InterruptedException {
     while (true) {
-      Update base = local.newest(key, invocation).orElse(Update.ofDeletion(key, 0));
+      Update base = local.newest(key).orElse(Update.ofDeletion(key, 0));
       Version version = base.version();
       try {
         Publication.check(invocation, LocalCopy.command("edit", key), key, version);
@@ -185,10 +176,7 @@ final class EditCommand {
   }
 
   private static byte[] withComment(String comment, String rest) {
-    byte[] first = (COMMENT + SafeText.escape(comment) + "\n").getBytes(StandardCharsets.UTF_8);
-    byte[] others = rest.getBytes(StandardCharsets.ISO_8859_1);
-    byte[] all = Arrays.copyOf(first, first.length + others.length);
-    System.arraycopy(others, 0, all, first.length, others.length);
-    return all;
+    return (latin(COMMENT + SafeText.escape(comment) + "\n") + rest)
+        .getBytes(StandardCharsets.ISO_8859_1);
   }
 }

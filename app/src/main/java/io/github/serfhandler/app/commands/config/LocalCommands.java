@@ -6,8 +6,10 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.publish.LocalCopy;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStatus;
@@ -26,7 +28,6 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -37,13 +38,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands that show and restore this node's copy of the configuration. Stateless. */
 final class LocalCommands {
-  private static final int MAX_DIFF_BYTES = 8 * Update.MAX_FILE_BYTES;
 
   private static final int SHORT_HASH = 12;
 
   private static final Setting<Long> VERSION =
       Setting.option(
-          "--version", ConfigCommands.NUMBER, null, "version to print (default: the newest)");
+          "--version", ValueTypes.version(), null, "version to print (default: the newest)");
 
   private static final Setting<Boolean> FILE =
       Setting.ofSwitch(
@@ -66,7 +66,7 @@ final class LocalCommands {
     LocalCopy local = new LocalCopy(invocation);
     Optional<Long> number = invocation.given(VERSION);
     if (number.isEmpty()) {
-      invocation.printData(text(local.existing(key, invocation)));
+      invocation.printData(text(local.existing(key)));
       return ExitStatus.DONE;
     }
     Version version = LocalCopy.version(key, local.history(key), number.get());
@@ -141,24 +141,22 @@ final class LocalCommands {
    * appears only if there are pairs.
    */
   private static Rows table(List<ListedKey> keys, boolean isJson) {
-    String[] columns = {"product", "key", "version", "bytes", "updated", "origin", "state", "name"};
-    int count = columns.length - (keys.stream().allMatch(row -> row.pairName() == null) ? 1 : 0);
-    Rows rows = new Rows(Arrays.copyOf(columns, count));
+    Rows rows =
+        new Rows("product", "key", "version", "bytes", "updated", "origin", "state", "name")
+            .optional("name");
     keys.sort(
         Comparator.comparing((ListedKey row) -> row.key().product())
             .thenComparing(row -> Objects.requireNonNullElse(row.pairName(), "")));
     for (ListedKey row : keys) {
-      @Nullable Object[] cells = {
-        row.key().product(),
-        row.key().name(),
-        row.version(),
-        row.bytes(),
-        row.updated(),
-        isJson ? row.origin() : HistoryText.origin(row.origin()),
-        row.state(),
-        row.pairName()
-      };
-      rows.add(Arrays.copyOf(cells, count));
+      rows.add(
+          row.key().product(),
+          row.key().name(),
+          row.version(),
+          row.bytes(),
+          row.updated(),
+          isJson ? row.origin() : HistoryText.origin(row.origin()),
+          row.state(),
+          row.pairName());
     }
     return rows;
   }
@@ -238,8 +236,8 @@ final class LocalCommands {
   private static int diff(Invocation invocation) throws InterruptedException {
     Key key = PairNames.key(invocation);
     LocalCopy local = new LocalCopy(invocation);
-    Optional<Long> first = invocation.argument(2).map(ConfigCommands.NUMBER::parse);
-    Optional<Long> second = invocation.argument(3).map(ConfigCommands.NUMBER::parse);
+    Optional<Long> first = invocation.argument(2).map(ValueTypes.version()::parse);
+    Optional<Long> second = invocation.argument(3).map(ValueTypes.version()::parse);
     List<Entry> history = local.history(key);
     Version newest = history.get(0).version();
     if (invocation.value(FILE)) {
@@ -266,16 +264,7 @@ final class LocalCommands {
 
   private static List<String> lines(Key key, LocalCopy local, Version version)
       throws InterruptedException {
-    return lines(local.content(key, version));
-  }
-
-  /** Formats content as lines for a diff; a deletion has no lines. */
-  static List<String> lines(Optional<JsonObject> content) {
-    return content.isPresent()
-        ? new String(content.get().indented(MAX_DIFF_BYTES).toByteArray(), StandardCharsets.UTF_8)
-            .lines()
-            .toList()
-        : List.of();
+    return LocalCopy.lines(local.content(key, version));
   }
 
   /**

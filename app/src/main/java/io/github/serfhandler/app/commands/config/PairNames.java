@@ -47,15 +47,4 @@ final class PairNames {
         .or(() -> candidates.stream().filter(store::hasRecord).findFirst())
         .orElseGet(() -> ConfigCommands.key(invocation));
   }
-
-  /** Fails if a new configuration key would hide a pair of the same name from Consul's clients. */
-  static void requireNoPair(Invocation invocation, Key key) {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
-    if (!Files.exists(key.file(confDir))
-        && Files.exists(PlainPair.key(key.product(), key.toString()).file(confDir))) {
-      throw new FailedException(
-          "cannot publish %s: a key in the Consul KV API has the same name; change it with consul kv put, or delete it first: %s"
-              .formatted(key, LocalCopy.command("delete", key)));
-    }
-  }
 }

@@ -6,7 +6,14 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.commands.config.input.InputFile;
+import io.github.serfhandler.app.publish.DryRun;
+import io.github.serfhandler.app.publish.LocalCopy;
+import io.github.serfhandler.app.publish.OutdatedException;
+import io.github.serfhandler.app.publish.Publication;
+import io.github.serfhandler.app.publish.Purge;
+import io.github.serfhandler.app.publish.RollingPublication;
 import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.settings.validation.UnusableKeys;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore;
@@ -24,10 +31,8 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The commands that change a key on all nodes: publish, delete and rollback. Stateless. */
 public final class PublishCommands {
@@ -36,13 +41,13 @@ public final class PublishCommands {
   private static final Setting<Long> TO =
       Setting.option(
           "--to",
-          ConfigCommands.NUMBER,
+          ValueTypes.version(),
           null,
           "version to roll back to (default: the newest with different content)");
 
   private PublishCommands() {}
 
-  /** Creates a command with the options and settings needed for publishing. */
+  /** Creates a command with the settings needed for publishing. */
   public static Command command(String name, String summary, Command.Work work) {
     return new Command(
             name,
@@ -51,20 +56,15 @@ public final class PublishCommands {
               UnusableKeys.rejectOption(invocation.settings());
               return work.run(invocation);
             })
-        .options(Publication.OPTIONS.toArray(new Setting<?>[0]))
         .settings(
             "rpc conf_dir products config.trusted config.fleet config.signing_key_file"
                 + " config.event_limit config.query_limit");
   }
 
-  /** Returns the given options plus {@code --dry-run}. */
-  static Setting<?>[] withDryRun(List<Setting<?>> options) {
-    return Stream.concat(Stream.of(DryRun.OPTION), options.stream()).toArray(Setting<?>[]::new);
-  }
-
   static Command publish() {
     return command("config publish", "publishes a new version of a key", PublishCommands::publish)
-        .options(withDryRun(Publication.ROLLING_OPTIONS))
+        .options(DryRun.OPTION)
+        .options(Publication.ROLLING_OPTIONS)
         .arguments("PRODUCT KEY [FILE]");
   }
 
@@ -147,7 +147,6 @@ public final class PublishCommands {
     if (isStandardInput && StandardStreams.inIsTerminal()) {
       String hint = "Type the content and press Ctrl-D, or press Ctrl-C and specify a FILE";
       invocation.note(hint);
-      invocation.err().flush();
     }
     try (InputStream in =
         isStandardInput ? StandardStreams.in() : Files.newInputStream(Path.of(file))) {
@@ -162,9 +161,8 @@ public final class PublishCommands {
   static Command delete() {
     return command(
             "config delete", "deletes a key on the nodes of a product", PublishCommands::delete)
-        .options(
-            withDryRun(
-                Stream.concat(Stream.of(Purge.OPTION), Publication.OPTIONS.stream()).toList()))
+        .options(DryRun.OPTION, Purge.OPTION)
+        .options(Publication.OPTIONS)
         .arguments("PRODUCT KEY");
   }
 
@@ -178,14 +176,14 @@ public final class PublishCommands {
   }
 
   static Command rollback() {
-    List<Setting<?>> options = new ArrayList<>(List.of(TO));
-    options.addAll(Publication.ROLLING_OPTIONS);
+
     return command(
             "config rollback",
             "republishes an earlier version of a key, or aborts its rolling update",
             PublishCommands::rollback)
         .arguments("PRODUCT KEY")
-        .options(options.toArray(new Setting<?>[0]));
+        .options(TO)
+        .options(Publication.ROLLING_OPTIONS);
   }
 
   private static int rollback(Invocation invocation) throws IOException, InterruptedException {

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.publish.ProductNodes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;

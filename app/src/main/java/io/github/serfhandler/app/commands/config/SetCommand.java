@@ -4,6 +4,10 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.publish.DryRun;
+import io.github.serfhandler.app.publish.LocalCopy;
+import io.github.serfhandler.app.publish.OutdatedException;
+import io.github.serfhandler.app.publish.Publication;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.ShellWord;
@@ -34,12 +38,12 @@ final class SetCommand {
   private SetCommand() {}
 
   static Command command() {
-    List<Setting<?>> options = new ArrayList<>(List.of(REMOVE));
-    options.addAll(Publication.ROLLING_OPTIONS);
+
     return PublishCommands.command(
             "config set", "sets fields of a key, creating the key if necessary", SetCommand::set)
         .arguments("PRODUCT KEY [NAME=VALUE] ...")
-        .options(PublishCommands.withDryRun(options));
+        .options(DryRun.OPTION, REMOVE)
+        .options(Publication.ROLLING_OPTIONS);
   }
 
   private static int set(Invocation invocation) throws InterruptedException {
@@ -52,9 +56,7 @@ final class SetCommand {
     List<FieldEdit.Result> first = List.of();
     for (int attempt = 1; ; attempt++) {
       Update base =
-          onlyRemoves
-              ? local.existing(key, invocation)
-              : local.newest(key, invocation).orElse(Update.ofDeletion(key, 0));
+          onlyRemoves ? local.existing(key) : local.newest(key).orElse(Update.ofDeletion(key, 0));
       List<FieldEdit.Result> results = apply(changes, base.content().orElse(JsonObject.EMPTY));
       Optional<JsonObject> content = Optional.of(results.get(results.size() - 1).content());
       try {

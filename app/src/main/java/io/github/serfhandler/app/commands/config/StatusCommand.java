@@ -4,6 +4,8 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.publish.LocalCopy;
+import io.github.serfhandler.app.publish.ProductNodes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
@@ -18,8 +20,6 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.problem.Reason.Code;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,8 +132,7 @@ final class StatusCommand {
   }
 
   private SortedSet<String> nodes(String state) {
-    SortedSet<String> nodes = ProductNodes.names();
-    nodes.addAll(states.keySet());
+    SortedSet<String> nodes = ProductNodes.names(states.keySet());
     nodes.removeIf(node -> !state.equals(states.get(node)));
     return nodes;
   }
@@ -188,7 +187,7 @@ final class StatusCommand {
         newest = version != null && isNewer(version, newest) ? version : newest;
       }
     }
-    List<@Nullable Object[]> rows = new ArrayList<>();
+    Rows rows = new Rows("node", "version", "hash", "state", "reason").optional("reason");
     for (String node : members) {
       ConfigStatus answer = answers.statuses().get(node);
       KeyStatus status = answer == null ? null : answer.key().orElse(null);
@@ -202,15 +201,13 @@ final class StatusCommand {
       count(node, isNewest ? unapplied(reason) : state, isNewest && reason.isEmpty());
       String hash = version == null ? "" : version.sha256();
       rows.add(
-          new @Nullable Object[] {
-            node,
-            version == null ? null : version.number(),
-            hash.isEmpty() ? null : hash.substring(0, SHORT_HASH),
-            state,
-            state.equals(ABSENT) ? ProductNodes.NEVER_RAN : text(reason)
-          });
+          node,
+          version == null ? null : version.number(),
+          hash.isEmpty() ? null : hash.substring(0, SHORT_HASH),
+          state,
+          state.equals(ABSENT) ? ProductNodes.NEVER_RAN : text(reason));
     }
-    print(rows, "node", "version", "hash", "state", "reason");
+    rows.print(invocation);
     if (trying >= 0) {
       boolean isLed =
           cluster
@@ -259,15 +256,6 @@ final class StatusCommand {
             : !answers.statuses().isEmpty() && cluster.isSerfOnly(node) ? ABSENT : SILENT;
   }
 
-  /** Prints the rows, omitting the last column (the reason) if it is empty in all of them. */
-  private void print(List<@Nullable Object[]> cells, String... names) {
-    int last = names.length - 1;
-    int columns = cells.stream().anyMatch(row -> row[last] != null) ? names.length : last;
-    Rows rows = new Rows(Arrays.copyOf(names, columns));
-    cells.forEach(row -> rows.add(Arrays.copyOf(row, columns)));
-    rows.print(invocation);
-  }
-
   private static boolean isNewer(Version version, @Nullable Version other) {
     return other == null || version.isNewerThan(other);
   }
@@ -307,13 +295,15 @@ final class StatusCommand {
             "not all products fit in the responses, so one that is in no node's tags may be missing; to see it, run: serf-handler config status PRODUCT");
       }
     }
-    List<@Nullable Object[]> rows = new ArrayList<>();
+    Rows rows =
+        new Rows("node", "product", "keys", "digest", "drift", "state", "reason")
+            .optional("reason");
     String firstDifferent = "";
     for (String product : products) {
       boolean isEqual = showProduct(product, complete(product, answers), rows);
       firstDifferent = isEqual || !firstDifferent.isEmpty() ? firstDifferent : product;
     }
-    print(rows, "node", "product", "keys", "digest", "drift", "state", "reason");
+    rows.print(invocation);
     String hint = "; see: serf-handler config status " + firstDifferent;
     return summary(
         selected.orElse("any product"),
@@ -343,8 +333,7 @@ final class StatusCommand {
    * Adds a row for each node of a product, including nodes without the tag, and returns whether all
    * are in sync.
    */
-  private boolean showProduct(
-      String product, ProductNodes.Answers answers, List<@Nullable Object[]> rows) {
+  private boolean showProduct(String product, ProductNodes.Answers answers, Rows rows) {
     SortedSet<String> members = cluster.of(product);
     Map<String, ProductStatus> statuses = new HashMap<>();
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
@@ -362,10 +351,7 @@ final class StatusCommand {
         String state = withoutAnswer(node, answers);
         boolean isAbsent = state.equals(ABSENT);
         count(node, state, isAbsent);
-        rows.add(
-            new @Nullable Object[] {
-              node, product, null, null, null, state, isAbsent ? ProductNodes.NEVER_RAN : null
-            });
+        rows.add(node, product, null, null, null, state, isAbsent ? ProductNodes.NEVER_RAN : null);
         continue;
       }
       boolean isRight = status.digest().equals(right) && status.drifted() == 0;
@@ -380,15 +366,13 @@ final class StatusCommand {
           state.equals(NOT_APPLIED) ? unapplied(status.reason()) : state,
           isRight && isApplied);
       rows.add(
-          new @Nullable Object[] {
-            node,
-            product,
-            status.keys(),
-            status.digest(),
-            status.drifted(),
-            state,
-            text(status.reason())
-          });
+          node,
+          product,
+          status.keys(),
+          status.digest(),
+          status.drifted(),
+          state,
+          text(status.reason()));
     }
     return isEqual;
   }

@@ -9,16 +9,18 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.http.BlockingHttpClient;
+import io.github.serfhandler.http.ClientResponse;
 import io.github.serfhandler.json.JsonArrayReader;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.TimedExchange;
-import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
+import java.net.ProtocolException;
 import java.net.SocketAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
@@ -38,12 +40,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client of Consul's HTTP API, as Consul or the daemon serves it. Immutable. It uses HTTP/1.0, so
  * responses are not chunked, and follows no redirects, so the token reaches no other server.
+ *
+ * @param name describes the server in messages
  */
-final class ApiClient {
+record ApiClient(
+    String name,
+    SocketAddress server,
+    TimedExchange.@Nullable Tls tls,
+    Map<String, String> headers) {
   /** Limits a response that is read as a whole, and each element of a list. */
   private static final int MAX_BYTES = 48 << 20;
 
-  private static final int MAX_HEAD_BYTES = 16 << 10;
+  private static final int MAX_REASON_BYTES = 16 << 10;
   private static final String MALFORMED =
       "the response is incomplete, too large, or not from Consul's API";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -58,21 +66,8 @@ final class ApiClient {
     }
   }
 
-  private final String name;
-  private final SocketAddress server;
-  private final TimedExchange.@Nullable Tls tls;
-  private final Map<String, String> headers;
-
-  /** Creates a client; {@code name} describes the server in messages. */
-  ApiClient(
-      String name,
-      SocketAddress server,
-      TimedExchange.@Nullable Tls tls,
-      Map<String, String> headers) {
-    this.name = name;
-    this.server = server;
-    this.tls = tls;
-    this.headers = Map.copyOf(headers);
+  ApiClient {
+    headers = Map.copyOf(headers);
   }
 
   /** Returns a client of the daemon's socket, which is open even while Consul has the port. */
@@ -113,7 +108,7 @@ final class ApiClient {
 
   /** Returns a response that is an array of strings. */
   List<String> strings(String path) throws IOException, InterruptedException {
-    return get(path, json -> Json.texts(json));
+    return get(path, Json::texts);
   }
 
   private <T> T get(String path, Function<JsonValue, T> type)
@@ -149,41 +144,35 @@ final class ApiClient {
 
   private <T> T send(String method, String path, String body, TimedExchange.Reader<T> reader)
       throws IOException, InterruptedException {
-    StringBuilder request = new StringBuilder(method + " " + path + " HTTP/1.0\r\n");
+    byte[] content = body.getBytes(UTF_8);
     Map<String, String> all = new TreeMap<>(headers);
     all.putIfAbsent("Host", "localhost");
-    all.put("Content-Length", Integer.toString(body.getBytes(UTF_8).length));
-    all.forEach((header, value) -> request.append(header + ": " + value + "\r\n"));
-    byte[] bytes = (request + "\r\n" + body).getBytes(UTF_8);
+    all.put("Content-Length", Integer.toString(content.length));
+    List<String> lines = all.keySet().stream().map(one -> one + ": " + all.get(one)).toList();
+    byte[] bytes = BlockingHttpClient.request(method + " " + path + " HTTP/1.0", lines, content);
     try {
       return TimedExchange.run(server, tls, bytes, TIMEOUT, in -> reader.read(body(path, in)));
     } catch (Rejection e) {
       throw e;
-    } catch (IOException e) {
-      throw new IOException(failure(path, FailedException.describe(e)), e);
-    } catch (JsonException e) {
+    } catch (EOFException | ProtocolException | JsonException e) {
       // The parser's message may quote a secret.
       throw new IOException(failure(path, MALFORMED));
+    } catch (IOException e) {
+      throw new IOException(failure(path, FailedException.describe(e)), e);
     }
   }
 
-  private InputStream body(String path, InputStream response) throws IOException {
-    byte[] head = response.readNBytes(MAX_HEAD_BYTES);
-    String start = new String(head, ISO_8859_1);
-    int offset = start.indexOf("\r\n\r\n") + 4;
-    if (offset < 4 || !start.matches("(?s)HTTP/1\\.[01] \\d{3} .*")) {
-      throw new IOException(MALFORMED);
-    }
-    int status = Integer.parseInt(start, 9, 12, 10);
+  private InputStream body(String path, InputStream in) throws IOException {
+    ClientResponse response = ClientResponse.read(in);
+    int status = response.status();
     if (status != 200) {
-      String reason = start.substring(offset).strip();
+      String reason = new String(response.body().readNBytes(MAX_REASON_BYTES), ISO_8859_1).strip();
       String token = headers.get(ConsulEnvironment.TOKEN_HEADER);
       reason = token == null ? reason : reason.replace(token, "(hidden)");
       throw new Rejection(
           status, failure(path, "status " + status + " " + SafeText.quote(reason, 300)));
     }
-    return new SequenceInputStream(
-        new ByteArrayInputStream(head, offset, head.length - offset), response);
+    return response.body();
   }
 
   private String failure(String path, String reason) {

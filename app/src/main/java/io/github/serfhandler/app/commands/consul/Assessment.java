@@ -42,10 +42,7 @@ record Assessment(ConsulAgent consul, Settings settings, Findings findings) {
     ids.addAll(plan.registrations.keySet());
     ids.removeAll(plan.conditional);
     if (ids.remove("")) {
-      List<String> checks =
-          ConsulAgent.checksOf("", consul.checks()).stream()
-              .map(one -> text(one, "CheckID"))
-              .toList();
+      List<String> checks = ConsulJson.column(ConsulAgent.checksOf("", consul.checks()), "CheckID");
       findings.ok(
           "node-checks",
           "these checks move, and apply to all services of this node: " + Findings.names(checks));

@@ -105,7 +105,7 @@ final class CatalogComparison {
     JsonObject service = RegistrationCopier.unmarked(field(entry, "Service"));
     String node = ConsulJson.at(entry, "Node.Address");
     String host = isSet(service, "Address") ? text(service, "Address") : node;
-    List<String> states = items(entry, "Checks").stream().map(one -> text(one, "Status")).toList();
+    List<String> states = ConsulJson.column(items(entry, "Checks"), "Status");
     String health =
         Stream.of("critical", "warning").filter(states::contains).findFirst().orElse("passing");
     Optional<String> chosen =

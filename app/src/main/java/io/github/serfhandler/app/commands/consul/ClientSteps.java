@@ -7,11 +7,11 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
@@ -86,7 +86,7 @@ record ClientSteps(
           topic,
           "Consul uses " + theirs + (ours.isEmpty() ? "" : ", but serf-handler uses " + ours),
           "To keep DNS records and requests valid, give init or join the option "
-              + Findings.word(option + "=" + theirs));
+              + ShellWord.of(option + "=" + theirs));
     }
   }
 
@@ -145,7 +145,7 @@ record ClientSteps(
           "Only if clients write keys on this machine:\n" + CREATE_TOKEN);
     }
     if (!settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty()
-        && settings.origin(SettingsTable.SIGNING_KEY_FILE).source() == Origin.Source.DEFAULT) {
+        && settings.isDefault(SettingsTable.SIGNING_KEY_FILE)) {
       findings.step(
           "signatures",
           "this cluster accepts only signed values, and this machine has no signing key",
@@ -179,7 +179,7 @@ record ClientSteps(
             .formatted(Findings.names(texts(consul.config(), "DNSRecursors"))),
         "If clients resolve those through Consul, put a resolver at port 53, and Consul at 127.0.0.1:8600. For dnsmasq, this prints the configuration:\n"
             + "$ serf-handler dns setup dnsmasq --dns-listen=127.0.0.1:8600 --dns-domain="
-            + Findings.word(consul.domain()));
+            + ShellWord.of(consul.domain()));
   }
 
   /**

@@ -6,6 +6,7 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
@@ -71,8 +72,7 @@ record ConsulAgent(
   private static Visibility readVisibility(ApiClient api) throws IOException, InterruptedException {
     try {
       JsonObject token = api.object("/v1/acl/token/self");
-      List<String> policies =
-          items(token, "Policies").stream().map(one -> text(one, "ID")).toList();
+      List<String> policies = ConsulJson.column(items(token, "Policies"), "ID");
       if (policies.isEmpty()
           || isSet(token, "Roles")
           || !Set.of(MANAGEMENT_POLICY, READ_ONLY_POLICY).containsAll(policies)) {
@@ -150,7 +150,7 @@ record ConsulAgent(
   /** Returns whether a service has an IP address that is not this machine's. */
   static boolean hasForeignAddress(JsonValue service) {
     InetAddress address = Addresses.parse(text(service, "Address"));
-    return address != null && !SettingsEditor.canBind(address, 0);
+    return address != null && !LocalPorts.isFree(new InetSocketAddress(address, 0));
   }
 
   static boolean isMesh(JsonValue service) {

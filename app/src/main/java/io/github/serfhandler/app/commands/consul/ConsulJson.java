@@ -81,6 +81,11 @@ final class ConsulJson {
     return items(json, names).stream().map(ConsulJson::plain).toList();
   }
 
+  /** Returns the same field of several objects, as text. */
+  static List<String> column(List<JsonValue> objects, String name) {
+    return objects.stream().map(one -> text(one, name)).toList();
+  }
+
   /** Returns the fields whose names are selected. */
   static JsonObject select(JsonValue json, Predicate<String> names) {
     Map<String, JsonValue> kept = new TreeMap<>(fields(json));

@@ -6,6 +6,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.dns.DnsClient;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,7 +21,7 @@ record DaemonReadiness(Path file) {
   /** Shorter, because during a switch nothing serves the clients meanwhile. */
   private static final Duration PORT_TIMEOUT = Duration.ofSeconds(20);
 
-  private static final long POLL_MILLIS = 100;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   void awaitSettings() throws InterruptedException {
     AgentClient daemon = new AgentClient(SettingsEditor.load(file));
@@ -54,12 +55,13 @@ record DaemonReadiness(Path file) {
 
   private static void await(Duration timeout, Findings.Inspection attempt)
       throws InterruptedException {
-    for (long start = System.nanoTime(); ; Thread.sleep(POLL_MILLIS)) {
+    Poller poller = new Poller(timeout, POLL_INTERVAL);
+    while (true) {
       try {
         attempt.run();
         return;
       } catch (IOException e) {
-        if (System.nanoTime() - start > timeout.toNanos()) {
+        if (!poller.awaitRetry()) {
           throw new FailedException(
               "serf-handler is not ready: %s; see: journalctl -u serf-handler"
                   .formatted(FailedException.describe(e)),

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.consul;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -112,13 +113,7 @@ final class Findings {
 
   /** Joins the first names of a list that may be long. */
   static String names(Collection<String> names) {
-    return String.join(", ", names.stream().limit(MAX_NAMES).toList())
-        + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
-  }
-
-  /** Quotes a text as one word of a shell command, if that is necessary. */
-  static String word(String text) {
-    return text.matches("[\\w./:=,@+-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    return Names.of(names, ", ", MAX_NAMES);
   }
 
   boolean isOk() {

@@ -13,10 +13,9 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.setup.Machine;
-import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -140,7 +139,7 @@ public final class FromConsulCommand {
     for (Setting<List<String>> option : List.of(CONSUL_CONFIG, ACCEPT)) {
       if (invocation.given(option).isPresent()) {
         text.append(
-            " " + Findings.word(option.flag() + "=" + String.join(",", invocation.value(option))));
+            " " + ShellWord.of(option.flag() + "=" + String.join(",", invocation.value(option))));
       }
     }
     return text.toString();
@@ -172,12 +171,7 @@ public final class FromConsulCommand {
       throws IOException, InterruptedException {
     machine.requireRoot("from-consul " + flag);
     machine.requireSystemd("from-consul " + flag);
-    Path used = invocation.settings().get(SettingsTable.CONFIG).orElse(Path.of("/dev/null"));
-    if (!Files.isSameFile(used, machine.path(NodeFiles.SETTINGS))) {
-      throw new FailedException(
-          "%s configures the service, which reads %s and not %s; run it without --config and SERF_HANDLER_CONFIG"
-              .formatted(flag, NodeFiles.SETTINGS, used));
-    }
+    machine.requireServiceSettings(flag, invocation.settings());
     try {
       JsonObject unused = ApiClient.ofDaemon(invocation.settings()).object("/v1/agent/self");
     } catch (ApiClient.Rejection e) {

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands.consul;
 
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -67,7 +66,7 @@ record Listeners(ConsulAgent consul, Settings settings) {
    */
   boolean isCopied() {
     return Stream.of(SettingsTable.SERVICES_DIR, SettingsTable.API_KV, SettingsTable.DNS_DOMAIN)
-        .allMatch(setting -> settings.origin(setting).source() != Origin.Source.DEFAULT);
+        .allMatch(setting -> !settings.isDefault(setting));
   }
 
   private boolean mayOpenApi() {

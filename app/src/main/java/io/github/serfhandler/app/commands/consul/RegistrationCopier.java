@@ -108,10 +108,7 @@ final class RegistrationCopier {
         continue;
       }
       try {
-        register(
-            id,
-            body,
-            ConsulAgent.checksOf(id, checks).stream().map(one -> text(one, "CheckID")).toList());
+        register(id, body, ConsulJson.column(ConsulAgent.checksOf(id, checks), "CheckID"));
         findings.changed("services", "register " + id);
       } catch (ApiClient.Rejection e) {
         findings.blocks(
@@ -146,7 +143,7 @@ final class RegistrationCopier {
             .filter(
                 one -> !text(one, "CheckID").matches(Pattern.quote("service:" + id) + "(:\\d+)?"))
             .toList();
-    boolean hasSameIds = checks.stream().map(one -> text(one, "CheckID")).toList().equals(existing);
+    boolean hasSameIds = ConsulJson.column(checks, "CheckID").equals(existing);
     List<JsonValue> nested =
         checks.stream().filter(one -> !hasSameIds || !separate.contains(one)).toList();
     port.put(

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.consul;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
 
 import io.github.serfhandler.app.settings.FilePermissions;
+import io.github.serfhandler.app.text.ShellWord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -70,7 +71,7 @@ record ScriptPermissions(ConsulAgent consul, Findings findings) {
           Files.getAttribute(Path.of(text(consul.config(), "DataDir"), "node-id"), "unix:gid");
       String words =
           paths.stream()
-              .map(path -> Findings.word(path.toString()))
+              .map(path -> ShellWord.of(path.toString()))
               .collect(Collectors.joining(" "));
       return Optional.of("chown -h root:%s %2$s && chmod g+rX,go-w %2$s".formatted(group, words));
     } catch (IOException e) {

@@ -5,7 +5,7 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.DropIns;
 import io.github.serfhandler.app.settings.FilePermissions;
-import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
@@ -17,10 +17,8 @@ import io.github.serfhandler.app.setup.SystemFile;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -112,7 +110,7 @@ final class SettingsEditor {
   }
 
   private void add(Setting<?> setting, String value) {
-    if (current.origin(setting).source() == Origin.Source.DEFAULT) {
+    if (current.isDefault(setting)) {
       lines.add(setting.key() + ": " + value);
     } else if (!current.text(setting).equals(value)) {
       findings.step(
@@ -130,12 +128,11 @@ final class SettingsEditor {
         .isPresent()) {
       return;
     }
+    InetAddress loopback = InetAddress.getLoopbackAddress();
     int port =
         IntStream.range(first, first + PORTS_TO_TRY)
-            .filter(
-                one ->
-                    !taken.contains(Integer.toString(one))
-                        && canBind(InetAddress.getLoopbackAddress(), one))
+            .filter(one -> !taken.contains(Integer.toString(one)))
+            .filter(one -> LocalPorts.isFree(new InetSocketAddress(loopback, one)))
             .findFirst()
             .orElseThrow(
                 () ->
@@ -159,14 +156,5 @@ final class SettingsEditor {
     }
     String old = "['\"]?" + Pattern.quote(current.text(setting)) + "['\"]?";
     lines.set(index, lines.get(index).replaceFirst(old, value));
-  }
-
-  static boolean canBind(InetAddress address, int port) {
-    try (ServerSocket tcp = new ServerSocket(port, 1, address);
-        DatagramSocket udp = new DatagramSocket(port, address)) {
-      return tcp.isBound() && udp.isBound();
-    } catch (IOException e) {
-      return false;
-    }
   }
 }

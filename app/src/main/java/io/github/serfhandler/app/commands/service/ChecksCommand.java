@@ -10,7 +10,6 @@ import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.status.InstanceState;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
@@ -50,8 +49,6 @@ public final class ChecksCommand {
           invocation.warn(problem);
         }
       }
-    } catch (StoreException e) {
-      throw new FailedException(String.valueOf(e.getMessage()));
     } catch (JsonException e) {
       throw new FailedException(
           agent.file(ServiceMonitor.STATUS_FILE)

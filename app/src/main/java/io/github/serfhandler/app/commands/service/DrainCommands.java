@@ -4,7 +4,9 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.UnitCommand;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.drain.DrainWait;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -19,6 +21,7 @@ import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -258,17 +261,11 @@ public final class DrainCommands {
     Set<String> healthy = new HashSet<>();
     try {
       String self = client.stats().agentName();
-      Catalog catalog =
-          Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
+      Catalog catalog = Factories.catalog(invocation.settings(), client.members());
       for (Node node : catalog.nodes()) {
         for (ServiceRegistration one : node.services()) {
           String service = one.product() + "/" + one.service();
-          if (node.name().equals(self)
-              && drained.stream()
-                  .anyMatch(
-                      name ->
-                          name.equals(LocalServices.ALL)
-                              || ServiceTags.matches(one.toString(), name))) {
+          if (node.name().equals(self) && DrainWait.covers(drained, one)) {
             affected.add(service);
           } else if (node.status() == MemberStatus.ALIVE && !one.down() && one.weight() > 0) {
             healthy.add(service);
@@ -294,11 +291,8 @@ public final class DrainCommands {
             status.required("services").asArray().elements().stream()
                 .filter(one -> changed.contains(one.required(field).asText()))
                 .anyMatch(one -> one.required("drained").asBoolean() == inUse);
-    long end = System.nanoTime() + STATUS_TIMEOUT.toNanos();
-    while (agent.saved(ServiceMonitor.STATUS_FILE, false, isOutdated)
-        && end - System.nanoTime() > 0) {
-      Thread.sleep(STATUS_INTERVAL.toMillis());
-    }
+    new Poller(STATUS_TIMEOUT, STATUS_INTERVAL)
+        .await(() -> !agent.saved(ServiceMonitor.STATUS_FILE, false, isOutdated));
   }
 
   /** Returns the error for a node name that was typed in place of a service. */

@@ -19,9 +19,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.history.Change;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.history.HistoryFiles;
-import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.problem.ProblemList;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -127,7 +125,7 @@ public final class HistoryCommand {
       invocation.out().println(printed == 0 ? "[]" : "\n]");
     }
     warnIfIncomplete();
-    agent.status(ProblemList.STATUS_FILE, List.<Problem>of(), ProblemList::parse).stream()
+    agent.problems().stream()
         .filter(one -> one.code() == ProblemCode.HISTORY_NOT_SAVED)
         .forEach(one -> invocation.warn(one.toString()));
     if (seen == 0) {

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.control.LocalInstance;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Node;
@@ -128,11 +129,7 @@ public final class TagsCommands {
   }
 
   private static ServiceTags add(ServiceTags tags, String entry) {
-    try {
-      return tags.add(entry);
-    } catch (IllegalArgumentException e) {
-      throw new UsageException(String.valueOf(e.getMessage()));
-    }
+    return UsageException.parse("", () -> tags.add(entry));
   }
 
   /** Removes a service; fails if it is missing, or if another tag describes it as well. */

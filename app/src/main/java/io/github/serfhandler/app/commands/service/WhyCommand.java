@@ -2,7 +2,6 @@ package io.github.serfhandler.app.commands.service;
 
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
-import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
@@ -10,6 +9,7 @@ import io.github.serfhandler.app.commands.cluster.CatalogCommands;
 import io.github.serfhandler.app.commands.service.WhyInstance.Knowledge;
 import io.github.serfhandler.app.commands.service.WhyInstance.Step;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.control.LocalInstance;
 import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
@@ -35,12 +35,10 @@ import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -218,12 +216,7 @@ public final class WhyCommand {
 
   private List<WhyInstance> explain(String service, String id) throws InterruptedException {
     Optional<String> node = nodeName;
-    ServiceRegistration wanted;
-    try {
-      wanted = ServiceTags.parse(service);
-    } catch (IllegalArgumentException e) {
-      throw new UsageException(String.valueOf(e.getMessage()));
-    }
+    ServiceRegistration wanted = UsageException.parse("", () -> ServiceTags.parse(service));
     Predicate<Node> counts = RotationCount.counted(snapshot.catalog());
     List<Announced> found = new ArrayList<>();
     for (Node one : snapshot.nodes()) {
@@ -319,7 +312,7 @@ public final class WhyCommand {
       runs.recordedProblems().forEach(one -> warnings.add(one.toString()));
     } else if (agentFault.isEmpty()) {
       // This explains outdated files, for which the daemon reports no error.
-      agent.status(ProblemList.STATUS_FILE, List.<Problem>of(), ProblemList::parse).stream()
+      agent.problems().stream()
           .filter(one -> one.code() == ProblemCode.DISK_STALLED)
           .forEach(one -> warnings.add(one.toString()));
     }
@@ -327,12 +320,8 @@ public final class WhyCommand {
     if (snapshot.subscription().sees(service.product(), service.service())) {
       for (FileSpec file : files) {
         String problem = problems.getOrDefault(file.path().toAbsolutePath().toString(), "");
-        try {
-          shown.add(WhyFile.of(file, snapshot, service, instances, store, problem, warnings::add));
-        } catch (StoreException e) {
-          // This is thrown only if access is denied.
-          throw new FailedException(String.valueOf(e.getMessage()), e);
-        }
+        // This throws a StoreException only if access is denied.
+        shown.add(WhyFile.of(file, snapshot, service, instances, store, problem, warnings::add));
       }
     }
     List<String> servers = new ArrayList<>();
@@ -409,9 +398,9 @@ public final class WhyCommand {
             .toList();
     List<String> lines = new ArrayList<>(CatalogCommands.lines(problems));
     lines.addAll(CatalogCommands.lines(problemsInRotation(name)));
-    lines.forEach(this::print);
+    lines.forEach(invocation::print);
     if (!lines.isEmpty()) {
-      print("");
+      invocation.print("");
     }
   }
 
@@ -445,7 +434,8 @@ public final class WhyCommand {
     int used = (int) instances.stream().filter(WhyInstance::isInRotation).count();
     long partly = used - instances.stream().filter(WhyInstance::isUsed).count();
     String rest = partly == 0 ? "" : ", but " + partly + " not in all outputs";
-    print(service + ": " + new RotationCount(used, instances.size()) + " on this node" + rest);
+    invocation.print(
+        service + ": " + new RotationCount(used, instances.size()) + " on this node" + rest);
     Map<List<Step>, List<WhyInstance>> byFault = new LinkedHashMap<>();
     for (WhyInstance one : instances) {
       byFault.computeIfAbsent(one.faults(), same -> new ArrayList<>()).add(one);
@@ -454,13 +444,13 @@ public final class WhyCommand {
         (faults, same) -> {
           String names = NodeReasons.names(same.stream().map(WhyInstance::title).toList());
           if (faults.isEmpty()) {
-            print("");
-            print("in rotation: " + names);
+            invocation.print("");
+            invocation.print("in rotation: " + names);
             same.get(0).steps().stream()
                 .filter(step -> step.subject().equals(WhySelection.ZONE))
-                .forEach(step -> print("  ok    " + step.text()));
+                .forEach(step -> invocation.print("  ok    " + step.text()));
           } else {
-            print("");
+            invocation.print("");
             explain(names, same);
           }
         });
@@ -470,25 +460,21 @@ public final class WhyCommand {
   /** Prints the verdict, the steps and the remedy for instances that have the same faults. */
   private void explain(String names, List<WhyInstance> same) {
     WhyInstance one = same.get(0);
-    print(one.answer(names + (same.size() == 1 ? " is" : " are")));
+    invocation.print(one.answer(names + (same.size() == 1 ? " is" : " are")));
     List<String> outputs = new ArrayList<>();
     for (Step step : one.steps()) {
       if (step.isOutput() && step.result() == WhyInstance.Result.OK) {
         outputs.add(step.subject());
       } else if (same.size() == 1 || one.faults().contains(step)) {
-        print("  %-4s  %s".formatted(step.result().word(), step.text()));
+        invocation.print("  %-4s  %s".formatted(step.result().word(), step.text()));
       }
     }
     if (!outputs.isEmpty()) {
-      print("  ok    in rotation in " + String.join(", ", outputs));
+      invocation.print("  ok    in rotation in " + String.join(", ", outputs));
     }
     String remedy = one.remedy();
     if (!remedy.isEmpty()) {
-      print(remedy.substring(0, 1).toUpperCase(Locale.ROOT) + remedy.substring(1));
+      invocation.print(remedy.substring(0, 1).toUpperCase(Locale.ROOT) + remedy.substring(1));
     }
-  }
-
-  private void print(String line) {
-    invocation.print(line);
   }
 }

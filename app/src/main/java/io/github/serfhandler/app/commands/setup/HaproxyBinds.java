@@ -88,11 +88,9 @@ final class HaproxyBinds {
   }
 
   private static Bind parse(String text, String defaultProduct) {
-    try {
-      return Bind.parse(text, hasProduct(text) ? Optional.empty() : Optional.of(defaultProduct));
-    } catch (IllegalArgumentException e) {
-      throw new UsageException("--bind: " + e.getMessage());
-    }
+    return UsageException.parse(
+        "--bind: ",
+        () -> Bind.parse(text, hasProduct(text) ? Optional.empty() : Optional.of(defaultProduct)));
   }
 
   /** Returns one warning for each service that has no instance. */

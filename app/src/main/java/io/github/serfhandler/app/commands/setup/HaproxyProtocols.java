@@ -26,12 +26,10 @@ record HaproxyProtocols(Mode usual, Map<String, Mode> own) {
     Map<String, Mode> own = new HashMap<>();
     for (String text : texts) {
       int equals = text.indexOf('=');
-      Mode mode;
-      try {
-        mode = ValueTypes.oneOf(Mode.values()).parse(text.substring(equals + 1));
-      } catch (IllegalArgumentException e) {
-        throw new UsageException("--protocol: " + e.getMessage());
-      }
+      Mode mode =
+          UsageException.parse(
+              "--protocol: ",
+              () -> ValueTypes.oneOf(Mode.values()).parse(text.substring(equals + 1)));
       if (equals < 0) {
         usual = mode;
       } else {

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.haproxy.HaproxySettings;
 import io.github.serfhandler.haproxy.HaproxyUpdater;
+import io.github.serfhandler.schedule.Poller;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +13,7 @@ import java.time.Duration;
 /** Polls HAProxy's runtime socket and the status file of the daemon. Immutable. */
 record HaproxyReadiness(AgentClient daemon) implements HaproxySetup.Readiness {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
-  private static final long POLL_MILLIS = 100;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /** HAProxy starts a worker with a file only after it has bound all addresses in the file. */
   @Override
@@ -30,14 +31,8 @@ record HaproxyReadiness(AgentClient daemon) implements HaproxySetup.Readiness {
   }
 
   @Override
-  public boolean await(HaproxySetup.Condition condition) throws IOException, InterruptedException {
-    long start = System.nanoTime();
-    while (!condition.holds()) {
-      if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-        return false;
-      }
-      Thread.sleep(POLL_MILLIS);
-    }
-    return true;
+  public boolean await(Poller.Condition<IOException> condition)
+      throws IOException, InterruptedException {
+    return new Poller(TIMEOUT, POLL_INTERVAL).await(condition);
   }
 }

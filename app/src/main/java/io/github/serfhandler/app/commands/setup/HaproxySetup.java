@@ -8,6 +8,7 @@ import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.SystemFile;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.catalog.Snapshot;
@@ -16,6 +17,7 @@ import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
 import io.github.serfhandler.haproxy.HaproxySettings;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +38,7 @@ import java.util.regex.Pattern;
  * restarted only if it was started without the file, because a reload keeps the old arguments.
  */
 final class HaproxySetup {
-  static final String SETTINGS_FILE = "/etc/serf-handler/serf-handler.yml";
+  static final String SETTINGS_FILE = NodeFiles.SETTINGS;
   static final String SETTINGS_DROP_IN = SETTINGS_FILE + ".d/haproxy.yml";
   static final String UNIT_DROP_IN = "/etc/systemd/system/serf-handler.service.d/haproxy.conf";
   private static final String DIRECTORY = "/etc/haproxy/serf-handler";
@@ -60,12 +62,7 @@ final class HaproxySetup {
     boolean hasCurrentSettings();
 
     /** Waits until a condition holds, and returns false after a timeout. */
-    boolean await(Condition condition) throws IOException, InterruptedException;
-  }
-
-  @FunctionalInterface
-  interface Condition {
-    boolean holds() throws IOException, InterruptedException;
+    boolean await(Poller.Condition<IOException> condition) throws IOException, InterruptedException;
   }
 
   private final Machine machine;
@@ -93,12 +90,7 @@ final class HaproxySetup {
           SETTINGS_FILE
               + " is empty or missing, so the service serf-handler cannot start; install the serf-handler package, or restore the file");
     }
-    Path used = settings.get(SettingsTable.CONFIG).orElse(Path.of("/dev/null"));
-    if (!Files.isSameFile(used, machine.path(SETTINGS_FILE))) {
-      throw new FailedException(
-          "haproxy setup configures the service, which reads %s and not %s; run it without --config and SERF_HANDLER_CONFIG"
-              .formatted(SETTINGS_FILE, used));
-    }
+    machine.requireServiceSettings("haproxy setup", settings);
     this.earlierBinds = earlierBinds(settings);
   }
 

@@ -58,16 +58,7 @@ public final class HaproxySetupCommand {
     HaproxyBinds.warnings(binds, snapshot).forEach(invocation::warn);
 
     boolean isDryRun = invocation.value(DRY_RUN);
-    boolean hasChanged =
-        setup.run(
-            binds,
-            protocols,
-            snapshot,
-            isDryRun,
-            line -> {
-              invocation.print(line);
-              invocation.out().flush();
-            });
+    boolean hasChanged = setup.run(binds, protocols, snapshot, isDryRun, invocation::progress);
     if (!hasChanged) {
       invocation.print("nothing to change");
     } else if (!isDryRun) {

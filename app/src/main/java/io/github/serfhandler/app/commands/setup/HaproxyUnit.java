@@ -44,15 +44,15 @@ final class HaproxyUnit {
    * @throws FailedException if HAProxy is not installed, or its unit cannot be extended
    */
   HaproxyUnit(Machine machine) throws IOException, InterruptedException {
-    String unit = property(machine, "FragmentPath");
+    String unit = machine.property(NAME, "FragmentPath");
     if (unit.isEmpty()) {
       throw new FailedException(
           "HAProxy is not installed; run: apt install haproxy (or: dnf install haproxy)");
     }
-    if (property(machine, "LoadState").equals("masked")) {
+    if (machine.property(NAME, "LoadState").equals("masked")) {
       throw new FailedException("haproxy.service is masked; run: systemctl unmask haproxy");
     }
-    for (String file : words(unit + " " + property(machine, "DropInPaths"))) {
+    for (String file : words(unit + " " + machine.property(NAME, "DropInPaths"))) {
       if (!file.equals(DROP_IN)) {
         assignments(machine, file).forEach(this::addDirective);
       }
@@ -62,7 +62,7 @@ final class HaproxyUnit {
           "cannot add a file to haproxy.service, because its ExecStart does not run haproxy -f; restore the package's unit, or follow \"Configure HAProxy or nginx\" in the manual");
     }
     readEnvironment(machine);
-    String process = "/proc/" + property(machine, "MainPID") + "/cmdline";
+    String process = "/proc/" + machine.property(NAME, "MainPID") + "/cmdline";
     runningArguments = List.of(machine.read(process).orElse("").split("\0", -1));
   }
 
@@ -186,10 +186,5 @@ final class HaproxyUnit {
 
   private static String unquote(String text) {
     return QUOTED.matcher(text).replaceAll("$1$2");
-  }
-
-  private static String property(Machine machine, String name) throws InterruptedException {
-    List<String> argv = List.of("systemctl", "show", "--value", "--property=" + name, NAME);
-    return String.join("", machine.programs().run(argv).output()).strip();
   }
 }

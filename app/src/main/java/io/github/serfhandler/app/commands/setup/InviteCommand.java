@@ -74,8 +74,7 @@ public final class InviteCommand {
     }
     try (SerfClient client = Factories.client(invocation.settings())) {
       JoinToken token = issue(client, keyring, setup, invocation.value(TTL)).withHosts(hosts);
-      invocation.print(joinCommand(token));
-      invocation.out().flush();
+      invocation.progress(joinCommand(token));
       invocation.note(validity(token));
       // Only a warning, because a clone can rename itself with its own token.
       exclusion(invocation.settings(), client).ifPresent(invocation::warn);
@@ -95,11 +94,8 @@ public final class InviteCommand {
     if (given.filter(all -> all.isEmpty() || all.size() > JoinToken.MAX_HOSTS).isPresent()) {
       throw new UsageException("--host: give 1 to %d names".formatted(JoinToken.MAX_HOSTS));
     }
-    try {
-      return given.orElse(List.of()).stream().map(JoinHost::parse).toList();
-    } catch (IllegalArgumentException e) {
-      throw new UsageException("--host: " + e.getMessage());
-    }
+    return UsageException.parse(
+        "--host: ", () -> given.orElse(List.of()).stream().map(JoinHost::parse).toList());
   }
 
   /** Returns the path of the keyring, and fails if {@code init} or {@code join} did not set it. */

@@ -7,8 +7,8 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.membership.MemberChecks;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
@@ -53,17 +53,8 @@ public final class JoinCommand {
     return new Command(
             "join", "adds this machine to a cluster", invocation -> run(invocation, machine))
         .arguments("[TOKEN|-|ADDRESS]")
-        .options(
-            TOKEN_FILE,
-            SetupOptions.PRODUCT,
-            SetupOptions.ADVERTISE,
-            SetupOptions.NAME,
-            SetupOptions.ZONE,
-            SetupOptions.EPHEMERAL,
-            SetupOptions.NO_EPHEMERAL,
-            SetupOptions.TRUST,
-            SetupOptions.DOCKER,
-            SetupOptions.DRY_RUN)
+        .options(TOKEN_FILE)
+        .options(SetupOptions.ALL)
         .settings("rpc")
         // A token must be able to repair a machine whose key files are missing.
         .ifSettingsAreWrong(Command.WrongSettings.REPORT);
@@ -92,8 +83,7 @@ public final class JoinCommand {
     }
     JoinToken token = token(file.isPresent() ? read(file.get()) : read(argument.orElseThrow()));
     for (Setting<?> setting : SettingsTable.ALL) {
-      if (invocation.settings().origin(setting).source() == Origin.Source.FLAG
-          && !setting.equals(SettingsTable.LOG_LEVEL)) {
+      if (invocation.settings().isFlag(setting) && !setting.equals(SettingsTable.LOG_LEVEL)) {
         throw new UsageException(setting.flag() + " needs an address instead of a token");
       }
     }
@@ -169,17 +159,7 @@ public final class JoinCommand {
 
   private static void connect(Invocation invocation, Machine machine, String address)
       throws IOException, InterruptedException {
-    for (Setting<?> option :
-        List.of(
-            SetupOptions.PRODUCT,
-            SetupOptions.ADVERTISE,
-            SetupOptions.NAME,
-            SetupOptions.ZONE,
-            SetupOptions.EPHEMERAL,
-            SetupOptions.NO_EPHEMERAL,
-            SetupOptions.TRUST,
-            SetupOptions.DOCKER,
-            SetupOptions.DRY_RUN)) {
+    for (Setting<?> option : SetupOptions.ALL) {
       if (invocation.given(option).isPresent()) {
         throw new UsageException(option.flag() + " needs a token instead of an address");
       }
@@ -188,8 +168,7 @@ public final class JoinCommand {
     try (SerfClient client = Factories.client(invocation.settings())) {
       Optional<MemberChecks> checks = Optional.empty();
       if (NodeAddress.setup(invocation.settings()).isPresent()
-          && invocation.settings().origin(SettingsTable.RPC_ADDR).source()
-              == Origin.Source.DEFAULT) {
+          && invocation.settings().isDefault(SettingsTable.RPC_ADDR)) {
         NodeInstaller node = new NodeInstaller(machine);
         checks = node.keyring().map(keyring -> new MemberChecks(node, keyring));
       }

@@ -6,8 +6,8 @@ import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.commands.config.LastCopies;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.publish.LastCopies;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
@@ -83,7 +83,7 @@ public final class LeaveCommand {
             machine,
             NodeInstaller.TRANSACTION,
             /* isDryRun= */ false,
-            command::progress,
+            invocation::progress,
             command::leave);
     invocation.print(
         hasChanges
@@ -91,11 +91,6 @@ public final class LeaveCommand {
                 .formatted(command.node.settings().value(SettingsTable.CONF_DIR))
             : "nothing to change");
     return ExitStatus.DONE;
-  }
-
-  private void progress(String line) {
-    invocation.print(line);
-    invocation.out().flush();
   }
 
   /** Drains an ephemeral node and makes Serf leave, but keeps the keys for the next boot. */

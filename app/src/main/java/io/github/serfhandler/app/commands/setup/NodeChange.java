@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.membership.MemberChecks;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.DockerSocket;
@@ -62,7 +63,7 @@ record NodeChange(
     if (connect.isEmpty()) {
       requireUnusedName(name, setup, known);
     }
-    if (options.invocation().given(SetupOptions.ADVERTISE).isPresent()
+    if (invocation().given(SetupOptions.ADVERTISE).isPresent()
         && connected
             .filter(self -> !setup.advertise().address().ip().equals(self.addr()))
             .isPresent()) {
@@ -78,7 +79,7 @@ record NodeChange(
             machine,
             NodeInstaller.TRANSACTION,
             options.isDryRun(),
-            options::progress,
+            invocation()::progress,
             transaction -> {
               node.install(transaction, setup, keyring, docker);
               if (connect.isPresent()) {
@@ -92,7 +93,7 @@ record NodeChange(
               ShutdownUnit.apply(machine, transaction, setup.isEphemeral());
             });
     if (isCutOff && !options.isDryRun()) {
-      options.progress("the machine is set up; waiting for the other members");
+      invocation().progress("the machine is set up; waiting for the other members");
       checks.awaitSeen();
     }
     return options.summarize(hasChanges);
@@ -100,7 +101,7 @@ record NodeChange(
 
   /** Names what depends on a dropped key. It only warns, because that key may have been stolen. */
   private void warnOfDistrust(List<PublicKey> next) throws InterruptedException {
-    Invocation service = options.invocation().with(node.settings());
+    Invocation service = invocation().with(node.settings());
     if (next.containsAll(service.settings().value(SettingsTable.CONFIG_TRUSTED))) {
       return;
     }
@@ -127,6 +128,10 @@ record NodeChange(
     }
   }
 
+  private Invocation invocation() {
+    return options.invocation();
+  }
+
   private void retire(String formerName) {
     try (SerfClient client = node.inspector().client()) {
       if (!formerName.equals(client.stats().agentName())) {
@@ -137,9 +142,8 @@ record NodeChange(
 
   /** Prints the result of {@code join}. */
   void printMembership(NodeSetup setup) throws IOException {
-    options.invocation().print("");
-    options
-        .invocation()
+    invocation().print("");
+    invocation()
         .print(
             "This node is a member of the cluster as %s at %s, in %s."
                 .formatted(
@@ -155,17 +159,19 @@ record NodeChange(
       return;
     }
     SigningPolicy policy = setup.signing().get();
-    options.progress(
-        "It accepts only configuration signed by %s for the cluster name (config.fleet) %s."
-            .formatted(
-                Names.of(policy.keys().stream().map(PublicKey::name).toList()),
-                policy.clusterName()));
+    invocation()
+        .progress(
+            "It accepts only configuration signed by %s for the cluster name (config.fleet) %s."
+                .formatted(
+                    Names.of(policy.keys().stream().map(PublicKey::name).toList()),
+                    policy.clusterName()));
     if (node.setup().filter(earlier -> !earlier.signing().equals(setup.signing())).isPresent()) {
-      options.progress(
-          "Other members and earlier tokens are unchanged. Run serf-handler join with the same --trust on each member, replace the tokens, and "
-              + (node.setup().flatMap(NodeSetup::signing).isPresent()
-                  ? "check the signatures with: serf-handler config resign --dry-run"
-                  : "publish each value again."));
+      invocation()
+          .progress(
+              "Other members and earlier tokens are unchanged. Run serf-handler join with the same --trust on each member, replace the tokens, and "
+                  + (node.setup().flatMap(NodeSetup::signing).isPresent()
+                      ? "check the signatures with: serf-handler config resign --dry-run"
+                      : "publish each value again."));
     }
   }
 }

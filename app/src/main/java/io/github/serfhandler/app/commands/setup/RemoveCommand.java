@@ -5,8 +5,9 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.commands.config.LastCopies;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.membership.MemberRemoval;
+import io.github.serfhandler.app.publish.LastCopies;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.catalog.Catalog;
@@ -126,9 +127,8 @@ public final class RemoveCommand {
       names.removeAll(removed);
       names.forEach(this::show);
     }
-    invocation.print(
+    invocation.progress(
         "removed " + (removed.size() == 1 ? removed.iterator().next() : removed.size() + " nodes"));
-    invocation.out().flush();
     invocation.note(
         "A removed machine still has the cluster's keys, and can rejoin if it starts again. To prevent that, run: serf-handler rotate-keys");
   }
@@ -202,8 +202,7 @@ public final class RemoveCommand {
         one == null || one.failedAt() == 0
             ? ""
             : ", failed since " + Instant.ofEpochSecond(one.failedAt() / 1000);
-    invocation.print("to remove: " + SafeText.escape(name) + address + failure);
-    invocation.out().flush();
+    invocation.progress("to remove: " + SafeText.escape(name) + address + failure);
   }
 
   /** Returns why the nodes may be the healthy side of a network partition, if they may. */

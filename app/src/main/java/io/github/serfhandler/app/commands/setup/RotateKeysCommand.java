@@ -4,8 +4,9 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.commands.config.ProgressThrottle;
+import io.github.serfhandler.app.cli.ProgressThrottle;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.membership.LockoutCheck;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ProgressWait;
@@ -36,7 +37,7 @@ public final class RotateKeysCommand {
     Path keyring = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
     try (SerfClient client = Factories.client(invocation.settings())) {
       InviteCommand.requireNoClone(invocation.settings(), client);
-      ProgressWait wait = new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation));
+      ProgressWait wait = ProgressThrottle.start(invocation, Optional.empty());
       LockoutCheck check =
           new LockoutCheck(
               wait.reader(SerfReader.of(client)),
@@ -51,10 +52,7 @@ public final class RotateKeysCommand {
               },
               OVERLAP,
               wait,
-              line -> {
-                invocation.print(line);
-                invocation.out().flush();
-              })
+              invocation::progress)
           .run();
     } catch (KeyRotation.IncompleteException e) {
       throw new FailedException(String.valueOf(e.getMessage()), e);

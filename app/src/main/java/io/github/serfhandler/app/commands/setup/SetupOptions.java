@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The options that {@code init} and {@code join} share. Immutable. An option that is not given
@@ -75,16 +74,19 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
   static final Setting<Boolean> DRY_RUN =
       Setting.ofSwitch("--dry-run", "show the changes without making them");
 
+  /** The options of {@code join} that apply only to the setup of a machine. */
+  static final List<Setting<?>> ALL =
+      List.of(PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, TRUST, DOCKER, DRY_RUN);
+
   /** Half of the 512 bytes that Serf allows for all tags of a node. */
   private static final int MAX_PRODUCTS_LENGTH = 256;
 
   /** Returns the products; empty if none are given and none were chosen earlier. */
   Optional<List<String>> products() {
     Optional<List<String>> given = invocation.given(PRODUCT).filter(names -> !names.isEmpty());
-    try {
-      given.ifPresent(names -> names.forEach(name -> NameRules.requireLegal("product", name)));
-    } catch (IllegalArgumentException e) {
-      throw new UsageException("--product: " + e.getMessage());
+    for (String name : given.orElse(List.of())) {
+      String unused =
+          UsageException.parse("--product: ", () -> NameRules.requireLegal("product", name));
     }
     if (given.isPresent() && String.join(":", given.get()).length() > MAX_PRODUCTS_LENGTH) {
       throw new UsageException(
@@ -231,9 +233,7 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
 
   /** Returns whether one of the options that change a member is given. */
   static boolean hasChange(Invocation invocation) {
-    return Stream.<Setting<?>>of(
-            PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, TRUST, DOCKER)
-        .anyMatch(option -> invocation.given(option).isPresent());
+    return ALL.stream().anyMatch(one -> !one.equals(DRY_RUN) && invocation.given(one).isPresent());
   }
 
   /** Returns the Docker socket, and warns about it the first time; empty without the option. */
@@ -262,12 +262,6 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
       invocation.print("This was a dry run; the machine is unchanged.");
     }
     return !isDryRun();
-  }
-
-  /** Prints a change immediately, because the next one may take a while. */
-  void progress(String line) {
-    invocation.print(line);
-    invocation.out().flush();
   }
 
   void printNextSteps(Machine machine) {

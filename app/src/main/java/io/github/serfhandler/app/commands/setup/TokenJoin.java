@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.setup;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.membership.MemberChecks;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.AddressChoice;
@@ -23,6 +24,8 @@ import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NameClaim;
 import io.github.serfhandler.membership.PortCheck;
 import io.github.serfhandler.membership.SigningPolicy;
+import io.github.serfhandler.schedule.Poller;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
@@ -50,10 +53,6 @@ final class TokenJoin {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
-
-  private interface Request<T> {
-    T send() throws JoinException, InterruptedException;
-  }
 
   private final Invocation invocation;
   private final Machine machine;
@@ -186,20 +185,19 @@ final class TokenJoin {
     }
   }
 
-  private <T> T retry(Request<T> request) throws InterruptedException {
-    long begin = System.nanoTime();
+  private <T> T retry(WorkerThread.Call<T, JoinException> request) throws InterruptedException {
+    Poller poller = new Poller(PATIENCE, RETRY_DELAY);
     for (boolean isFirst = true; ; isFirst = false) {
       try {
-        return request.send();
+        return request.run();
       } catch (JoinException e) {
-        if (!e.isTemporary() || System.nanoTime() - begin > PATIENCE.toNanos()) {
-          throw new FailedException(String.valueOf(e.getMessage()), e);
-        }
-        if (isFirst) {
+        if (isFirst && e.isTemporary() && !poller.hasExpired()) {
           invocation.note(
               "No member is ready yet; retrying for %d s.".formatted(PATIENCE.toSeconds()));
         }
-        Thread.sleep(RETRY_DELAY.toMillis());
+        if (!e.isTemporary() || !poller.awaitRetry()) {
+          throw new FailedException(String.valueOf(e.getMessage()), e);
+        }
       }
     }
   }

@@ -3,7 +3,6 @@ package io.github.serfhandler.app.settings.validation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -56,7 +55,7 @@ public final class UnusableKeys {
 
   /** Rejects an unusable key in the option {@code --trusted} of a command that publishes. */
   public static void rejectOption(Settings settings) {
-    if (settings.origin(SettingsTable.CONFIG_TRUSTED).source() == Origin.Source.FLAG) {
+    if (settings.isFlag(SettingsTable.CONFIG_TRUSTED)) {
       List<String> messages = of(settings).stream().map(key -> message(settings, key)).toList();
       if (!messages.isEmpty()) {
         throw new SettingsException(messages);

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.settings.validation;
 
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -86,9 +85,7 @@ public final class UnusedSettings {
     List<String> found = new ArrayList<>();
     for (Need need : NEEDS) {
       List<Setting<?>> unused =
-          need.settings.stream()
-              .filter(setting -> settings.origin(setting).source() != Origin.Source.DEFAULT)
-              .toList();
+          need.settings.stream().filter(setting -> !settings.isDefault(setting)).toList();
       if (!unused.isEmpty()
           && need.others.stream().allMatch(other -> settings.text(other).matches("-?"))) {
         found.add(

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.publish.ProductNodes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigStatus;

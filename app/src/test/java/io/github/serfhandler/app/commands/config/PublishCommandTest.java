@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -580,19 +579,6 @@ class PublishCommandTest {
     assertThat(run.out()).containsPattern("node10 +silent ");
     assertThat(Run.of("config", "status", "shop", "db", cluster.option(), conf()).out())
         .containsPattern("node10 +- +- +silent");
-  }
-
-  @Test
-  void theLastQueryBeforeTheTimeoutCanGetAResponse() {
-    Duration timeout = Duration.ofSeconds(9);
-    assertThat(NodeResults.limit(timeout, Duration.ZERO, 150))
-        .as("Serf would wait longer")
-        .hasSeconds(9);
-    assertThat(NodeResults.limit(timeout, Duration.ZERO, 3)).as("as long as Serf waits").isZero();
-    assertThat(NodeResults.limit(timeout, Duration.ofSeconds(7), 3)).hasSeconds(2);
-    assertThat(NodeResults.limit(timeout, Duration.ofMillis(8990), 3)).hasMillis(500);
-    assertThat(NodeResults.limit(timeout, Duration.ofMillis(9400), 3)).hasMillis(500);
-    assertThat(NodeResults.limit(Duration.ofMillis(100), timeout, 3)).hasMillis(100);
   }
 
   /** Records that node10 runs only Serf, and returns the file with that entry. */

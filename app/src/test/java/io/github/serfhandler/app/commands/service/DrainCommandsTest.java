@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Settings;
-import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests messages that depend on systemd. LocalServiceCommandsTest runs the commands. */
@@ -21,14 +18,5 @@ class DrainCommandsTest {
     assertThat(DrainCommands.withoutDaemon(agent, /* isBooting= */ false))
         .startsWith("warning: serf-handler is not running")
         .contains("or is still starting");
-  }
-
-  @Test
-  void progressDoesNotExtendTheWaitInASystemdUnit() {
-    Map<String, String> unit = Map.of("INVOCATION_ID", "1", "MAINPID", "2");
-    assertThat(DrainWait.limit(Optional.empty(), Map.of())).isEmpty();
-    assertThat(DrainWait.limit(Optional.empty(), unit)).contains(Duration.ofMinutes(1));
-    assertThat(DrainWait.limit(Optional.of(Duration.ofHours(1)), unit))
-        .contains(Duration.ofHours(1));
   }
 }

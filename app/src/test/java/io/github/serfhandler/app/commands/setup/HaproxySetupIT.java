@@ -14,6 +14,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxySettings;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -275,7 +276,7 @@ class HaproxySetupIT {
     String unit = argv.get(argv.size() - 1);
     return switch (argv.get(1)) {
       case "show" ->
-          switch (argv.get(3)) {
+          switch (argv.get(2)) {
             case "--property=FragmentPath" -> Files.exists(path(UNIT)) ? UNIT : "";
             case "--property=DropInPaths" -> OVERRIDE + " " + HaproxyUnit.DROP_IN;
             case "--property=MainPID" -> active.contains(unit) ? "7" : "0";
@@ -349,7 +350,7 @@ class HaproxySetupIT {
     }
 
     @Override
-    public boolean await(HaproxySetup.Condition condition)
+    public boolean await(Poller.Condition<IOException> condition)
         throws IOException, InterruptedException {
       return condition.holds();
     }

@@ -50,7 +50,8 @@ class SetupOptionsTest {
                 List.of("shop"),
                 "",
                 /* isEphemeral= */ true,
-                signing));
+                signing,
+                List.of()));
   }
 
   private SetupOptions options(String... arguments) {

@@ -2,7 +2,7 @@ package io.github.serfhandler.app.commands.config.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.app.commands.config.ImportedKey;
+import io.github.serfhandler.app.publish.ImportedKey;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.Update;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.commands.config.backup;
 
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.commands.config.ImportedKey;
+import io.github.serfhandler.app.publish.ImportedKey;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Catalog;

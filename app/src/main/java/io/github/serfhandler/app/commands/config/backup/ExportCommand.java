@@ -6,7 +6,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.commands.config.ConfigCommands;
-import io.github.serfhandler.app.commands.config.LocalCopy;
+import io.github.serfhandler.app.publish.LocalCopy;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -90,7 +90,7 @@ public final class ExportCommand {
       return Optional.empty();
     }
     boolean wasPublished = local.store().hasRecord(key);
-    Update update = local.newest(key, invocation).orElse(null);
+    Update update = local.newest(key).orElse(null);
     if (update == null) {
       VisibleFile file = local.store().file(key);
       if (wasPublished) {

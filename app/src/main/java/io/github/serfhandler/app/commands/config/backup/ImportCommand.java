@@ -4,11 +4,10 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.commands.config.ImportedKey;
-import io.github.serfhandler.app.commands.config.LocalCopy;
-import io.github.serfhandler.app.commands.config.Publication;
 import io.github.serfhandler.app.commands.config.PublishCommands;
-import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.publish.ImportedKey;
+import io.github.serfhandler.app.publish.LocalCopy;
+import io.github.serfhandler.app.publish.Publication;
 import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfCommandException;
@@ -57,7 +56,7 @@ public final class ImportCommand {
             "config import",
             "publishes the keys of an export",
             invocation -> new ImportCommand(invocation).run())
-        .options(Publication.IMPORT_OPTIONS.toArray(new Setting<?>[0]))
+        .options(Publication.IMPORT_OPTIONS)
         .arguments("[FILE]");
   }
 
