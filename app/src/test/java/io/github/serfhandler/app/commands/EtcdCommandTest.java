@@ -287,6 +287,12 @@ class EtcdCommandTest {
           .assertIgnored("\"/shop/db\"", "the nodes have version 900 already");
       cluster.assertNothingSent();
     }
+  }
+
+  @Test
+  void doesNotPublishValuesThatTheFirstReleaseHasUnchanged() {
+    Update held = Update.of(new Key("shop", "db"), 1, ValueFormat.JSON.parse(OK.getBytes(UTF_8)));
+    String hash = held.version().sha256();
     try (FakeProductNodes cluster = storing()) {
       cluster.holdsInFirstFormat("node2", 900, hash.substring(0, 16));
       run(v3("PUT", "/shop/db", "12", OK), cluster.option())
