@@ -1,45 +1,30 @@
 package io.github.serfhandler.service.replication;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryEnd;
-import io.github.serfhandler.client.QueryOutcome;
-import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.gossip.GossipBudget;
-import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.memberlist.MemberPorts;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Reactions;
-import io.github.serfhandler.schedule.Trigger;
-import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
@@ -59,52 +44,11 @@ import org.jspecify.annotations.Nullable;
  * Lamport time or a confirmation of its key waits in a {@link SendQueue}. Each of the two has its
  * own queue, so that a change, which uses the cached time, never waits for an RPC request.
  *
- * <p>Serf does not promise this interface. A self-test therefore sends a message to the local agent
- * and expects it on the event stream, before any message is sent to others, and again from time to
- * time while messages are sent. A script in Serf's {@code event_handlers} blocks that stream. So if
- * the agent still responds to a ping, and has scripts or has passed the test before, it is
- * considered busy: sending continues, and {@link #hasFailed} stays false.
+ * <p>Serf does not promise this interface, so a {@link SelfTester} enables and suspends sending.
  */
 public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
   /** The name of the Serf queries that carry direct messages. */
   public static final String NAME = "node_record";
-
-  /** Prefix of a self-test payload. No deflated payload starts with these bytes. */
-  private static final byte[] TEST = "node_test ".getBytes(UTF_8);
-
-  private static final Duration TEST_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration TEST_INTERVAL = Duration.ofSeconds(30);
-
-  /**
-   * Number of failed self-tests after which sending is suspended. A single failure may only mean
-   * that the Serf agent is busy.
-   */
-  private static final int MAX_FAILURES = 3;
-
-  /** After this many unanswered tests over UDP, tests also use TCP. */
-  private static final int UDP_TESTS = 2;
-
-  /**
-   * How long self-tests must fail, counted from the first failure, before {@link #hasFailed}
-   * returns true.
-   */
-  private static final Duration FAILURE_GRACE_PERIOD = Duration.ofMinutes(5);
-
-  /** How long the search for an unknown key waits for the keyring file before it asks Serf. */
-  private static final Duration KEYRING_TIMEOUT = Duration.ofSeconds(1);
-
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-  private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
-
-  /** Maximum random delay, per member, before a query for Serf's keys or for the Lamport clocks. */
-  private static final Duration QUERY_DELAY_PER_MEMBER = Duration.ofMillis(50);
-
-  /**
-   * Average number of direct messages after which one node sends an ordinary query. Serf agents
-   * keep the IDs of all messages since the last ordinary query, and search them for each new
-   * message.
-   */
-  private static final int MESSAGES_PER_QUERY = 1000;
 
   /**
    * How long the Serf agent's Lamport time is cached. Members accept messages that are up to 512
@@ -129,76 +73,28 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private final SerfClient client;
   private final SerfKey serfKey;
-  private final KeyringReader keyring;
   private final GossipBudget budget;
-  private final LongSupplier failureClock;
   private final Logger log;
   private final MemberPorts ports;
   private final int maxPacket = SerfMessage.maxPayload(NAME);
-  private final byte[] test = (new String(TEST, UTF_8) + UUID.randomUUID()).getBytes(UTF_8);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private final WorkerThread worker = WorkerThread.shared();
   private final SendQueue awaitingTime;
-  private final SendQueue awaitingKey;
+  private final SelfTester tester;
 
-  // Confined to the worker.
-  private final Backoff pause = new Backoff(FIRST_PAUSE, MAX_PAUSE);
-  private final ClusterQueryTimer keyQuery;
-  private final ClusterQueryTimer clockQuery;
-
-  /** Whether a self-test has passed on the current connection to the Serf agent. */
-  private boolean hasPassed;
-
-  /** When the first test since the last success was sent; null if none was. */
-  private @Nullable Long firstTestAt;
-
-  /** Tests sent since the last success. */
-  private int testsSent;
-
-  /** Whether no self-test has started yet on the current connection. */
-  private final AtomicBoolean isNew = new AtomicBoolean();
+  // The tester uses these while it looks for the key.
+  final KeyringReader keyring;
+  final SendQueue awaitingKey;
 
   /** How often the event stream has been established. */
   private final AtomicInteger connections = new AtomicInteger();
 
-  /** Tests that have failed since the last success. */
-  private final AtomicInteger failures = new AtomicInteger();
-
-  /** Number of messages still to receive before this node may send an ordinary query. */
-  private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
-
   private final AtomicBoolean isAvailable = new AtomicBoolean();
 
-  /** Fires when a self-test fails, or is the first to pass after a failure. */
-  private final Trigger outcomes = new Trigger();
-
-  /**
-   * Since when self-tests have been failing although the Serf agent is neither busy nor
-   * unavailable; otherwise null.
-   */
-  private volatile @Nullable Long failingSince;
-
-  /** Whether the last self-test was delayed at a Serf agent that has event handler scripts. */
-  private volatile boolean isRunningScript;
-
-  /** Why the last self-test failed. */
-  private volatile String reason = "";
-
   /** Where the local agent listens, and whether it encrypts. */
-  private record LocalPort(InetSocketAddress address, boolean isEncrypted) {}
+  record LocalPort(InetSocketAddress address, boolean isEncrypted) {}
 
   /** The port of the local Serf agent; null before the first self-test. */
-  private volatile @Nullable LocalPort local;
-
-  /**
-   * When the next self-test is due, in {@link System#nanoTime} units; null if none is scheduled.
-   */
-  @GuardedBy("this")
-  private @Nullable Long due;
-
-  /** When a self-test message last arrived on the event stream; null if none has. */
-  @GuardedBy("this")
-  private @Nullable Long returned;
+  volatile @Nullable LocalPort local;
 
   @GuardedBy("this")
   private @Nullable Sent last;
@@ -239,14 +135,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     this.serfKey = serfKey;
     this.keyring = new KeyringReader(keyring, log);
     this.budget = budget;
-    this.keyQuery = new ClusterQueryTimer(budget);
-    this.clockQuery = new ClusterQueryTimer(budget);
-    this.failureClock = failureClock;
     this.log = log;
     this.ports = new MemberPorts(log);
     this.awaitingTime = new SendQueue("direct-messages-time", System::nanoTime, log);
     this.awaitingKey = new SendQueue("direct-messages-key", System::nanoTime, log);
-    worker.startInterruptible("direct-messages", this::work, log);
+    this.tester = new SelfTester(this, client, serfKey, budget, log, failureClock);
   }
 
   /**
@@ -257,15 +150,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       time = -1;
     }
     connections.incrementAndGet();
-    isNew.set(true);
-    testSoon();
-  }
-
-  private void testSoon() {
-    synchronized (this) {
-      due = System.nanoTime();
-    }
-    worker.signal();
+    tester.connected();
   }
 
   @Override
@@ -280,11 +165,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   @Override
   public boolean hasFailed() {
-    outcomes.track();
-    Long since = failingSince;
-    return !isAvailable()
-        && since != null
-        && Reactions.isDue(since + FAILURE_GRACE_PERIOD.toNanos() + 1 - failureClock.getAsLong());
+    return tester.hasFailed();
   }
 
   @Override
@@ -294,7 +175,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns whether incoming messages wait for a script of the local Serf agent. */
   public boolean isBlockedByScript() {
-    return isRunningScript;
+    return tester.isBlockedByScript();
   }
 
   /**
@@ -307,26 +188,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns why messages fail or are delayed; empty until several tests have failed. */
   public List<Problem> problems() {
-    outcomes.track();
-    if (failures.get() < MAX_FAILURES) {
-      return List.of();
-    } else if (isRunningScript) {
-      return List.of(
-          Problem.warning(
-                  ProblemCode.EVENTS_BLOCKED, "service changes from other nodes are delayed")
-              .because(
-                  "the Serf agent delivers no events while a script in its event_handlers runs")
-              .fix("move the script to handlers.scripts"));
-    }
-    return isAvailable() || reason.isEmpty()
-        ? List.of()
-        : List.of(
-            Problem.warning(
-                    ProblemCode.DIRECT_MESSAGES_FAILING,
-                    "service changes propagate slowly because direct messages fail")
-                .because(reason + "; nodes may know only the services that fit in the Serf tags")
-                .fix(
-                    "allow TCP and UDP from this machine to its own Serf port, and check: serf-handler doctor"));
+    return tester.problems();
   }
 
   /**
@@ -372,16 +234,10 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       message = new Sent(content, Payload.of(SerfMessage.query(NAME, payload, ltime)), now);
     }
     transmit(to, message.query.bytes(), overTcp, isChange);
-    boolean isTestDue;
     synchronized (this) {
       last = message;
-      isTestDue =
-          due == null
-              && (returned == null || System.nanoTime() - returned > TEST_INTERVAL.toNanos());
     }
-    if (isTestDue) {
-      testSoon();
-    }
+    tester.testIfDue();
   }
 
   /**
@@ -442,7 +298,22 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         });
   }
 
-  private static Optional<InetSocketAddress> address(Member member) {
+  /** Sends a self-test to the local Serf agent, after waiting for its Lamport time. */
+  void sendTest(InetSocketAddress port, byte[] payload, boolean alsoOverTcp) {
+    synchronized (this) {
+      time = -1; // The agent may have been restarted.
+    }
+    long ltime = lamportTime();
+    if (ltime >= 0) {
+      byte[] query = SerfMessage.query(NAME, payload, ltime);
+      transmit(List.of(port), query, /* overTcp= */ false, /* isChange= */ false);
+      if (alsoOverTcp) {
+        transmit(List.of(port), query, /* overTcp= */ true, /* isChange= */ false);
+      }
+    }
+  }
+
+  static Optional<InetSocketAddress> address(Member member) {
     InetAddress address = member.addr();
     return Addresses.isUsable(address) && member.port() != 0
         ? Optional.of(new InetSocketAddress(address, member.port()))
@@ -527,7 +398,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       log.log(Level.DEBUG, "cannot confirm Serf's primary key: " + e.getMessage());
     }
     if (key.isEmpty() && setEnabled(false)) {
-      testSoon();
+      tester.testSoon();
     }
     return key;
   }
@@ -568,165 +439,12 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * should ignore.
    */
   public boolean received(byte[] payload) {
-    if (!Arrays.equals(payload, 0, Math.min(payload.length, TEST.length), TEST, 0, TEST.length)) {
-      if (untilQuery.decrementAndGet() == 0) {
-        testSoon();
-      }
-      return true;
-    }
-    if (Arrays.equals(payload, test)) {
-      synchronized (this) {
-        returned = System.nanoTime();
-        notifyAll();
-      }
-      if (failures.get() > 0) {
-        testSoon(); // The test was only late.
-      }
-    }
-    return false;
-  }
-
-  /** Runs a self-test if one is due, and returns the nanoseconds until the next call. */
-  private long work() throws InterruptedException {
-    synchronized (this) {
-      if (due == null) {
-        return WorkerThread.NEVER;
-      }
-      long left = due - System.nanoTime();
-      if (left > 0) {
-        return left;
-      }
-      due = null;
-    }
-    boolean wasFailing = failures.get() > 0;
-    Duration next = test();
-    if (wasFailing || failures.get() > 0) {
-      outcomes.fire();
-    }
-    synchronized (this) {
-      if (!next.isZero() && due == null) {
-        due = System.nanoTime() + next.toNanos();
-      }
-    }
-    return 0;
-  }
-
-  /** Runs a self-test, and returns the delay until the next attempt, or zero if the test passed. */
-  private Duration test() throws InterruptedException {
-    if (isNew.getAndSet(false)) {
-      reset();
-      keyQuery.reset();
-      hasPassed = false;
-    }
-    Outcome outcome;
-    try {
-      outcome = test(client.stats());
-    } catch (SerfException e) {
-      reason = ""; // An unavailable agent is reported elsewhere.
-      log.log(Level.DEBUG, "cannot test direct messages: " + e.getMessage());
-      outcome = Outcome.UNAVAILABLE;
-    }
-    if (outcome == Outcome.PASSED) {
-      reset();
-      hasPassed = true;
-      setEnabled(true);
-      return Duration.ZERO;
-    }
-    long now = System.nanoTime();
-    if (outcome == Outcome.WAITING_FOR_KEY) {
-      return Duration.ofNanos(Math.max(1, keyQuery.dueIn(now)));
-    }
-    isRunningScript = outcome == Outcome.RUNNING_SCRIPT;
-    if (outcome != Outcome.FAILED) {
-      failingSince = null;
-    } else if (failingSince == null) {
-      failingSince = failureClock.getAsLong();
-    }
-    boolean isBusy = outcome == Outcome.BUSY || outcome == Outcome.RUNNING_SCRIPT;
-    if (failures.incrementAndGet() >= MAX_FAILURES || isBusy) {
-      setEnabled(isBusy);
-    }
-    long next = pause.next().toNanos();
-    for (ClusterQueryTimer query : List.of(keyQuery, clockQuery)) {
-      long left = query.dueIn(now);
-      next = left > 0 ? Math.min(next, left) : next;
-    }
-    return Duration.ofNanos(next);
-  }
-
-  private enum Outcome {
-    PASSED,
-    /** The keys will be listed after a random delay. */
-    WAITING_FOR_KEY,
-    /** The Serf agent passed earlier and responds to a ping, but its events do not arrive. */
-    BUSY,
-    /** The Serf agent has scripts and responds to a ping, but its events do not arrive. */
-    RUNNING_SCRIPT,
-    /** The Serf agent does not respond to RPC requests. */
-    UNAVAILABLE,
-    FAILED
-  }
-
-  private Outcome test(AgentStats agent) throws InterruptedException {
-    long members = Math.min(Math.max(1, agent.members()), 1_000_000);
-    // Every node counts the messages, so only one node in the cluster, on average, sends the query.
-    if (untilQuery.get() <= 0) {
-      untilQuery.set(MESSAGES_PER_QUERY);
-      if (ThreadLocalRandom.current().nextLong(members) == 0
-          && budget.tryAcquire(Priority.PROMPT, 1) == 0) {
-        advanceClocks(agent.agentName());
-      }
-    }
-    InetSocketAddress port = localAddress(agent.agentName()).orElse(null);
-    if (port == null) {
-      reason = "Serf reports no address for this node";
-      return Outcome.FAILED;
-    }
-    local = new LocalPort(port, agent.encrypted());
-    String where = "port " + port.getPort() + " of " + port.getHostString();
-    try {
-      if (!agent.encrypted()) {
-        serfKey.offer(List.of());
-      } else if (!findKey(port, members)) {
-        reason = "the Serf agent does not list its primary key";
-        setEnabled(false);
-        return keyQuery.isDelayingFirst() ? Outcome.WAITING_FOR_KEY : Outcome.FAILED;
-      }
-      keyQuery.reset();
-      awaitingKey.resume();
-      if (hasPassed || isRunningScript) {
-        setEnabled(true); // A new key needs no test before it is used.
-      }
-      if (selfTestArrives(port) || (advanceClocksIfDue(agent, members) && selfTestArrives(port))) {
-        return Outcome.PASSED;
-      }
-      if (!agent.encrypted()) { // Otherwise, findKey has pinged the agent.
-        byte[] unused = MemberPorts.ping(port, new byte[0]);
-      }
-    } catch (IOException e) {
-      reason = "cannot ping the Serf agent at TCP " + where + ": " + e.getMessage();
-      return Outcome.FAILED;
-    }
-    reason = "the Serf agent does not deliver a test message sent to " + where;
-    if (!agent.section("event_handlers").isEmpty()) {
-      return Outcome.RUNNING_SCRIPT;
-    }
-    return hasPassed ? Outcome.BUSY : Outcome.FAILED;
-  }
-
-  private void reset() {
-    failures.set(0);
-    failingSince = null;
-    isRunningScript = false;
-    firstTestAt = null;
-    testsSent = 0;
-    pause.reset();
-    clockQuery.reset();
+    return tester.received(payload);
   }
 
   /** Enables or suspends sending, and returns whether the state changed. */
   @CanIgnoreReturnValue
-  private boolean setEnabled(boolean now) {
+  boolean setEnabled(boolean now) {
     if (isAvailable.getAndSet(now) == now) {
       return false;
     }
@@ -735,129 +453,13 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return true;
   }
 
-  /** Returns whether the primary key is known. If it is not, lists the keys when that is due. */
-  private boolean findKey(InetSocketAddress port, long members) throws IOException {
-    if (serfKey.primary(port, keyring::readIfReady).isPresent()) {
-      return true;
-    }
-    List<byte[]> inFile = keyring.read(KEYRING_TIMEOUT);
-    if (serfKey.primary(port, () -> inFile).isPresent()) {
-      return true;
-    }
-    Duration delay = QUERY_DELAY_PER_MEMBER.multipliedBy(awaitingKey.hasChange() ? 0 : members);
-    if (!keyQuery.tryStart(System.nanoTime(), delay)) {
-      return false;
-    }
-    // Use a separate client: this may take seconds, and tag updates share the caller's connection.
-    try (SerfClient own = SerfClient.open(client.options())) {
-      serfKey.offer(SerfKey.list(own));
-    } catch (SerfException e) {
-      log.log(Level.DEBUG, "cannot list Serf's keys: " + e.getMessage());
-    }
-    return serfKey.primary(port, keyring::readIfReady).isPresent();
-  }
-
-  /**
-   * Advances the Lamport clocks if that is due, and returns whether it did. A Serf agent that has
-   * started from a snapshot ignores messages that are not newer than the snapshot, until some node
-   * sends an ordinary query.
-   */
-  private boolean advanceClocksIfDue(AgentStats agent, long members) {
-    // An agent that has passed the test is only slow, and a query would add to its load.
-    if (hasPassed
-        || !clockQuery.tryStart(System.nanoTime(), QUERY_DELAY_PER_MEMBER.multipliedBy(members))) {
-      return false;
-    }
-    advanceClocks(agent.agentName());
-    return true;
-  }
-
-  /**
-   * Advances the Lamport clocks of all members by sending an ordinary query that is filtered to
-   * this node.
-   */
-  private void advanceClocks(String self) {
-    QueryOutcome unused =
-        client.query(
-            QueryRequest.builder(NAME)
-                .payload(Payload.of(TEST))
-                .filterNodes(List.of(self))
-                .timeout(Duration.ofMillis(10))
-                .end(QueryEnd.TIMEOUT)
-                .build());
-  }
-
-  private Optional<InetSocketAddress> localAddress(String self) {
-    return client.members().stream()
-        .filter(member -> member.name().equals(self))
-        .findFirst()
-        .flatMap(DirectMessages::address)
-        .map(this::onThisMachine);
-  }
-
-  /**
-   * Sends a self-test to the local Serf agent, and returns whether it or an earlier one arrived on
-   * the event stream.
-   */
-  private boolean selfTestArrives(InetSocketAddress port) throws InterruptedException {
-    long sent = System.nanoTime();
-    long first = firstTestAt == null ? sent : firstTestAt;
-    firstTestAt = first;
-    synchronized (this) {
-      if (returned != null && returned - first >= 0) {
-        return true;
-      }
-      time = -1; // The agent may have been restarted.
-    }
-    long ltime = lamportTime();
-    boolean usesTcp = testsSent++ >= UDP_TESTS;
-    if (ltime >= 0) {
-      byte[] query = SerfMessage.query(NAME, test, ltime);
-      transmit(List.of(port), query, /* overTcp= */ false, /* isChange= */ false);
-      if (usesTcp) {
-        transmit(List.of(port), query, /* overTcp= */ true, /* isChange= */ false);
-      }
-    }
-    synchronized (this) {
-      while (returned == null || returned - first < 0) {
-        long left = sent + TEST_TIMEOUT.toNanos() - System.nanoTime();
-        if (left <= 0) {
-          return false;
-        }
-        TimeUnit.NANOSECONDS.timedWait(this, left);
-      }
-    }
-    return true;
-  }
-
-  /**
-   * Returns the address at which the local Serf agent can be reached from this machine. Behind NAT,
-   * only other nodes can reach the advertised address. The result is then the address of the socket
-   * bound to the same port, or the RPC host if that socket listens on all addresses.
-   */
-  private InetSocketAddress onThisMachine(InetSocketAddress announced) {
-    try {
-      if (announced.getAddress().isLoopbackAddress()
-          || NetworkInterface.getByInetAddress(announced.getAddress()) != null) {
-        return announced;
-      }
-      Optional<InetAddress> bound = MemberPorts.boundAt(announced.getPort());
-      if (bound.isPresent()) {
-        return new InetSocketAddress(bound.get(), announced.getPort());
-      }
-    } catch (IOException e) {
-      log.log(Level.DEBUG, "cannot read the addresses of this machine: " + e.getMessage());
-    }
-    return new InetSocketAddress(client.options().address().getHostString(), announced.getPort());
-  }
-
   /**
    * Waits up to a second for queued messages, and stops. Messages that are waiting for a TCP
    * connection are dropped.
    */
   @Override
   public void close() {
-    worker.close();
+    tester.close();
     awaitingTime.close();
     awaitingKey.close();
     keyring.close();

@@ -1,13 +1,15 @@
 package io.github.serfhandler.service.replication;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import static io.github.serfhandler.service.replication.RecordMessage.CURRENT_FORMAT;
+import static io.github.serfhandler.service.replication.RecordMessage.FORMAT;
+import static io.github.serfhandler.service.replication.RecordMessage.OTHERS;
+
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.SnapshotListener;
-import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
@@ -20,6 +22,8 @@ import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.service.replication.RecordResponses.IncomingRequest;
+import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.RateLimiter;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -27,19 +31,15 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Replicates the service records of all nodes through direct messages. Thread-safe; sends on its
@@ -81,32 +81,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** A message of this length fits the smallest MTU of IPv4, 576 bytes, with all its headers. */
   private static final int SMALL_MESSAGE = 400;
 
-  /** Maximum number of nodes listed in a problem. */
-  private static final int NAMED_NODES = 3;
-
-  /** Minimum interval between writes of the record files while changes continue. */
-  private static final long SAVE_NANOS = Duration.ofMillis(500).toNanos();
-
-  /** Delay before the work that follows a change, so that messages and responses go out first. */
-  private static final long FOLLOW_UP_NANOS = Duration.ofMillis(25).toNanos();
-
-  /** The interval between writes of this node's record, after the first few of a burst. */
-  private static final long OWN_SAVE_NANOS = Duration.ofMillis(250).toNanos();
-
-  private static final int OWN_SAVE_BURST = 3;
-
   /** Packets to more members would hold the lock of the registry for too long. */
   private static final int MAX_INLINE_MEMBERS = 64;
 
   /** How often requests in progress are reviewed, because a response may call for another one. */
   private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(3);
-
-  private static final String FORMAT = "format";
-  private static final int CURRENT_FORMAT = 6;
-  private static final String OTHERS = "others";
-
-  /** Maximum size of all records in a response that has several, in bytes. */
-  private static final int MAX_BATCH_BYTES = NodeRecord.MAX_SIZE / 2;
 
   /**
    * Average send rate. With the burst below, it allows one change per second to 1,000 nodes, or
@@ -126,9 +105,6 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Fixed cost of a message for rate limiting, in bytes, in addition to its length. */
   private static final int MESSAGE_OVERHEAD = 200;
-
-  /** Compressing this many bytes takes as long as sending one byte. */
-  private static final int TEXT_PER_BYTE = 8;
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -173,29 +149,17 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     void heard(String node, boolean isCurrent);
   }
 
-  /**
-   * A request from another node that awaits its response, with the hash of the requester's copy.
-   */
-  private record IncomingRequest(
-      String node,
-      String by,
-      String id,
-      String have,
-      boolean needsTcp,
-      boolean isCurrent,
-      List<String> others) {}
-
   private final Sender sender;
   private final NodeRecords records;
-  private final RecordFiles files;
   private final LocalRecord own;
   private final TcpFallback tcp;
   private final RecordRequests requests;
+  private final RecordResponses responses;
+  private final RecordSaver saver;
   private final Releases releases;
   private final LongSupplier nanoTime;
   private final RandomGenerator random;
   private final WorkerThread worker = WorkerThread.shared();
-  private final BackgroundWriter writer = new BackgroundWriter("record-files", this::write, LOG);
   private final Runnable listener = this::changed;
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
@@ -209,16 +173,6 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Fires when a member turns out to need a subscription. */
   private final Trigger earlierFormats = new Trigger();
 
-  /** The latest unanswered request from each node. */
-  @GuardedBy("this")
-  private final Map<String, IncomingRequest> asked = new LinkedHashMap<>();
-
-  /** Whether a file has to be written. */
-  private volatile boolean isUnsaved;
-
-  /** Whether the next write includes the copies of other nodes, and syncs the own record. */
-  private final AtomicBoolean isFullWrite = new AtomicBoolean();
-
   /** Whether this process has sent its record, or at least its hash, to the readers. */
   private volatile boolean hasAnnounced;
 
@@ -228,14 +182,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Guards the following fields. */
   private final ReentrantLock working = new ReentrantLock();
 
-  private boolean isChangeUnsaved;
-  private final RateLimiter ownSaves;
+  private final RateLimiter sending;
   private byte[] repeated = new byte[0];
   private long repeatAt;
-
-  private @Nullable Long saveAt;
-  private long savedAt;
-  private final RateLimiter sending;
 
   /**
    * Creates an exchange and loads the records that a previous process saved in a configuration
@@ -261,12 +210,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       RandomGenerator random) {
     this.sender = sender;
     this.records = records;
-    this.files = files;
     this.nanoTime = nanoTime;
     this.random = random;
     long now = nanoTime.getAsLong();
-    this.savedAt = now;
-    this.ownSaves = RateLimiter.every(OWN_SAVE_NANOS, OWN_SAVE_BURST, /* maxDebt= */ 0, now);
     this.releases = releases;
 
     this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
@@ -276,9 +222,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.requests = new RecordRequests(records, this::sendsUnasked, random, now);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
 
-    List.of(this, own, records).forEach(DiskAccess::forbidUnder);
+    this.responses = new RecordResponses(records, sending, this::tag);
+    this.saver = new RecordSaver(this, records, own, files, now);
+    List.of(responses, own, records).forEach(DiskAccess::forbidUnder);
     records.onChange(listener);
-    own.onFlush(writer);
     own.addListener(services -> ownUpdated());
   }
 
@@ -308,8 +255,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   private void changed() {
-    isUnsaved = true;
-    worker.signalWithin(FOLLOW_UP_NANOS);
+    saver.changed();
+    worker.signalWithin(RecordSaver.FOLLOW_UP_NANOS);
   }
 
   /** Wakes the sending thread, because messages can be delivered again. */
@@ -341,15 +288,12 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (nodes.isEmpty()) {
       return List.of();
     }
-    String names =
-        String.join(", ", nodes.subList(0, Math.min(nodes.size(), NAMED_NODES)))
-            + (nodes.size() > NAMED_NODES ? " and " + (nodes.size() - NAMED_NODES) + " more" : "");
     return List.of(
         Problem.of(
                 Problem.Severity.NOTE,
                 ProblemCode.UDP_BLOCKED,
                 "service records arrive over TCP only")
-            .because("requests over UDP to " + names + " get no response")
+            .because("requests over UDP to " + Names.of(nodes) + " get no response")
             .fix("allow UDP from any source port to Serf's port, in both directions"));
   }
 
@@ -357,7 +301,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   public void read(Snapshot snapshot) {
     updateMembers(snapshot.self(), snapshot.catalog());
     records.useProductsOf(snapshot);
-    writer.start();
+    saver.start();
     worker.startWithoutDisk("records", this::work, LOG);
   }
 
@@ -481,23 +425,15 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .map(Node::name)
             .toList();
     boolean needsTcp = tcp.requestReceived(by, id, nanoTime.getAsLong());
-    synchronized (this) {
-      asked.put(by, new IncomingRequest(node, by, id, have, needsTcp, isCurrent, others));
-    }
-    if (node.equals(self)) {
-      addReader(by);
+    responses.add(new IncomingRequest(node, by, id, have, needsTcp, isCurrent, others));
+    if (node.equals(self) && own.addReader(by)) {
+      saver.changed();
     }
     worker.signal();
   }
 
   private static List<JsonValue> others(JsonObject message) {
-    return message.member(OTHERS).map(all -> all.asArray().elements()).orElse(List.of());
-  }
-
-  private void addReader(String node) {
-    if (own.addReader(node)) {
-      isUnsaved = true;
-    }
+    return Json.array(message, OTHERS).elements();
   }
 
   private boolean isAlive(String node) {
@@ -596,7 +532,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
       long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
 
-      return Math.min(next, Math.min(saveChange(now), save(now)));
+      return Math.min(next, Math.min(saver.saveChange(now), saver.save(now)));
     } finally {
       working.unlock();
     }
@@ -611,7 +547,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       }
       next = Math.min(repeat(now), sendRequests(now));
       if (!own.isRestored()) {
-        sendResponses(now);
+        responses.send(now, (request, message) -> respond(request, message, now));
       }
       next = Math.min(next, sendProbes(now));
     }
@@ -697,17 +633,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       message = RecordMessage.write(hash(change.get().required("hash").asText()));
     }
     publishToReaders(message, now);
-    isChangeUnsaved = true;
-  }
-
-  /** Saves a sent change early, so that a restart does not briefly announce stale states. */
-  private long saveChange(long now) {
-    if (isChangeUnsaved && ownSaves.waitAt(now) == 0) {
-      isChangeUnsaved = false;
-      ownSaves.add(1, now);
-      writer.request();
-    }
-    return isChangeUnsaved ? ownSaves.waitAt(now) : WorkerThread.NEVER;
+    saver.changeSent();
   }
 
   /** Sends a message to all readers of this node's record, and schedules one repetition. */
@@ -736,9 +662,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       return repeatAt - now;
     }
     sendToReaders(repeated, now);
-    if (repeated.length
-        // If the network dropped the large message, the hash makes the reader request the record.
-        > SMALL_MESSAGE) {
+    // If the network dropped the large message, the hash makes the reader request the record.
+    if (repeated.length > SMALL_MESSAGE) {
       sendHash(now);
     }
     repeated = new byte[0];
@@ -756,63 +681,12 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return members;
   }
 
-  private void sendResponses(long now) {
-    NodeRecord last = null;
-    JsonObject json = JsonObject.EMPTY;
-    while (sending.waitAt(now) == 0) {
-      IncomingRequest question = nextAsked();
-      if (question == null) {
-        return;
-      }
-      NodeRecord record = records.get(question.node()).orElse(null);
-      if (record == null) {
-        continue;
-      }
-      JsonObject.Builder answer =
-          JsonObject.builder().put("id", question.id()).put("node", record.node());
-      if (!record.hash().equals(question.have())) {
-        // Many nodes request the same record.
-        json = last != null && record.equals(last) ? json : record.json();
-        last = record;
-        answer.put("record", json);
-        sending.add(record.size() / TEXT_PER_BYTE, now);
-      }
-      if (question.isCurrent()) {
-        answer.put(FORMAT, CURRENT_FORMAT);
-        answer.put(OTHERS, copies(question.others(), MAX_BATCH_BYTES - record.size(), now));
-      }
-      List<Member> requester = members(List.of(question.by()));
-      byte[] message = RecordMessage.write(answer.build());
-      send(requester, message, now);
-      if (question.needsTcp()) {
-        sendOverTcp(requester, message, now);
-      }
+  private void respond(IncomingRequest request, byte[] message, long now) {
+    List<Member> requester = members(List.of(request.by()));
+    send(requester, message, now);
+    if (request.needsTcp()) {
+      sendOverTcp(requester, message, now);
     }
-  }
-
-  /** Returns those of the nodes' records that match their tags and fit into the given bytes. */
-  private JsonArray copies(List<String> nodes, int maxBytes, long now) {
-    List<JsonValue> found = new ArrayList<>();
-    int room = maxBytes;
-    for (String node : nodes) {
-      NodeRecord copy = records.get(node).orElse(null);
-      if (copy != null && copy.hash().equals(tag(node)) && copy.size() <= room) {
-        room -= copy.size();
-        found.add(copy.json());
-      }
-    }
-    sending.add((maxBytes - room) / TEXT_PER_BYTE, now);
-    return JsonArray.of(found);
-  }
-
-  private synchronized @Nullable IncomingRequest nextAsked() {
-    Iterator<IncomingRequest> all = asked.values().iterator();
-    if (!all.hasNext()) {
-      return null;
-    }
-    IncomingRequest next = all.next();
-    all.remove();
-    return next;
   }
 
   private long sendRequests(long now) {
@@ -836,49 +710,21 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return others.isEmpty() ? "" : others.get(random.nextInt(others.size()));
   }
 
-  /**
-   * Writes the record files after a delay that batches changes. Returns the nanoseconds until the
-   * write is due.
-   */
-  private long save(long now) {
-    if (!isUnsaved) {
-      return WorkerThread.NEVER;
-    }
-
-    long pause = Math.max(FOLLOW_UP_NANOS, savedAt + SAVE_NANOS - now);
-    Long due = saveAt == null ? (Long) (now + pause) : saveAt;
-    saveAt = due;
-    if (due - now > 0) {
-      return due - now;
-    }
-    savedAt = now;
-    save();
-    return WorkerThread.NEVER;
-  }
-
-  private void save() {
-    saveAt = null;
-    isUnsaved = false;
+  /** Discards what is known about nodes that are no longer members. */
+  void forgetFormerMembers() {
     Set<String> present = memberNames();
     own.pruneReaders(present);
     tcp.retain(present);
     formats.keySet().retainAll(present);
     offered.keySet().retainAll(present);
-    isFullWrite.set(true);
-    writer.request();
   }
 
-  private Set<String> memberNames() {
+  String self() {
+    return self;
+  }
+
+  Set<String> memberNames() {
     return catalog.nodes().stream().map(Node::name).collect(Collectors.toUnmodifiableSet());
-  }
-
-  private void write() {
-    boolean isFull = isFullWrite.getAndSet(false);
-    files.writeCopy(records, self);
-    files.keep(own, /* isUrgent= */ !isFull);
-    if (isFull) {
-      files.write(records, memberNames());
-    }
   }
 
   /** Stops the worker thread and saves pending changes. */
@@ -891,12 +737,6 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       Thread.currentThread().interrupt();
     }
     records.removeListener(listener);
-    if (isUnsaved && !worker.isAlive()) {
-      save();
-    }
-    writer.close();
-    if (!writer.isBusy() && !catalog.nodes().isEmpty()) {
-      writer.exclusively(() -> files.keepAtStop(own, records));
-    }
+    saver.close(/* isWorkerStopped= */ !worker.isAlive());
   }
 }

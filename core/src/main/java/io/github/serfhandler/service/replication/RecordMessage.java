@@ -13,6 +13,11 @@ final class RecordMessage {
   /** Maximum size of a decompressed message: the largest record plus its JSON framing. */
   private static final int MAX_BYTES = NodeRecord.MAX_SIZE + (1 << 16);
 
+  // See RecordExchange for the fields of a message.
+  static final String FORMAT = "format";
+  static final int CURRENT_FORMAT = 6;
+  static final String OTHERS = "others";
+
   private RecordMessage() {}
 
   static byte[] write(JsonObject json) {
