@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * which inspects the container. That thread also lists all containers after each connection and
  * periodically, so a missed event only causes a delay.
  */
-public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
+public final class ContainerWatcher
+    implements SnapshotListener, DockerEngine.EventListener, AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.docker");
   private static final Duration LIST_INTERVAL = Duration.ofSeconds(30);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -169,7 +170,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private String stream() throws InterruptedException {
     try {
       engine.negotiate();
-      engine.stream(new Listener());
+      engine.stream(this);
       return "the event stream has ended";
     } catch (IOException e) {
       if (Thread.interrupted()) {
@@ -183,37 +184,30 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     return SafeText.escape(String.valueOf(failure.getMessage()));
   }
 
-  private final class Listener implements DockerEngine.EventListener {
-    @Override
-    public void missed() {
-      synchronized (ContainerWatcher.this) {
-        if (!isConnected) {
-          LOG.log(Level.INFO, "following the containers of Docker at " + socket);
-        }
-        listWithin(isConnected ? RETRY_NANOS : 0);
-        isConnected = true;
-        streamFailure = "";
-      }
+  @Override
+  public synchronized void missed() {
+    if (!isConnected) {
+      LOG.log(Level.INFO, "following the containers of Docker at " + socket);
     }
+    listWithin(isConnected ? RETRY_NANOS : 0);
+    isConnected = true;
+    streamFailure = "";
+  }
 
-    @Override
-    public void received(ContainerEvent event) {
-      reconnection.reset();
-      synchronized (ContainerWatcher.this) {
-        if (event.kind() == ContainerEvent.Kind.IRRELEVANT || unlabelled.contains(event.id())) {
-          return;
-        }
-        if (runs.stops(event)) {
-          registry.ended(
-              event.id(), event.kind() == ContainerEvent.Kind.ENDED ? event.number() : 0);
-        }
-        if (changed.size() < MAX_PENDING) {
-          changed.add(event.id());
-          inspector.signal();
-        } else {
-          listWithin(0);
-        }
-      }
+  @Override
+  public synchronized void received(ContainerEvent event) {
+    reconnection.reset();
+    if (event.kind() == ContainerEvent.Kind.IRRELEVANT || unlabelled.contains(event.id())) {
+      return;
+    }
+    if (runs.stops(event)) {
+      registry.ended(event.id(), event.kind() == ContainerEvent.Kind.ENDED ? event.number() : 0);
+    }
+    if (changed.size() < MAX_PENDING) {
+      changed.add(event.id());
+      inspector.signal();
+    } else {
+      listWithin(0);
     }
   }
 

@@ -366,12 +366,12 @@ class ContainerWatcherTest {
     engine.event("die", "stopped", "\"exitCode\": \"137\"");
     engine.event("die", "crashed", "\"exitCode\": \"3\"");
     awaitServices();
-    assertThat(gate.result().isFailure()).isTrue();
-    assertThat(gate.result().reason()).contains("crashed", "status 3");
+    assertThat(gate.result(/* isUsed= */ true).isFailure()).isTrue();
+    assertThat(gate.result(/* isUsed= */ true).reason()).contains("crashed", "status 3");
 
     HealthGate next = HealthGate.ofCurrentState(services);
     next.begin();
-    assertThat(next.result().reason()).isEmpty();
+    assertThat(next.result(/* isUsed= */ true).reason()).isEmpty();
   }
 
   @Test
@@ -385,11 +385,11 @@ class ContainerWatcherTest {
     engine.containers.clear();
     engine.event("die", "web", "\"exitCode\": \"0\"");
     awaitServices();
-    assertThat(gate.result().isFailure()).isFalse();
-    assertThat(gate.result().reason()).contains("0 of 1");
+    assertThat(gate.result(/* isUsed= */ true).isFailure()).isFalse();
+    assertThat(gate.result(/* isUsed= */ true).reason()).contains("0 of 1");
     engine.add(new TestContainer("web", "SERVICE_NAME=web").port("80/udp", "0.0.0.0:2"));
     engine.event("start", "web", "");
     awaitServices("shop/web:2");
-    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
   }
 }

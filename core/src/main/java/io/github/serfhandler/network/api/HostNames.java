@@ -14,16 +14,16 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,10 +133,14 @@ final class HostNames implements AutoCloseable {
 
   /** Starts refreshing host names periodically if any service has one. */
   void startRefreshing() {
-    if (!services.registrar().hostNames().isEmpty()) {
+    if (!registered().isEmpty()) {
       refreshThread.start("host-names", this::refreshStep, LOG);
       refreshThread.signalWithin(REFRESH_NANOS);
     }
+  }
+
+  private List<LocalService> registered() {
+    return services.registrar().withHostNames(/* configured= */ false);
   }
 
   private long refreshStep() {
@@ -148,7 +152,7 @@ final class HostNames implements AutoCloseable {
                     LOG.log(Level.ERROR, "internal error while refreshing host names", error);
                   }
                 });
-    return services.registrar().hostNames().isEmpty() ? WorkerThread.NEVER : REFRESH_NANOS;
+    return registered().isEmpty() ? WorkerThread.NEVER : REFRESH_NANOS;
   }
 
   /**
@@ -156,16 +160,14 @@ final class HostNames implements AutoCloseable {
    * progress. The result completes when the refreshes that it has started are finished.
    */
   CompletableFuture<Void> refresh() {
-    Map<String, String> names = services.registrar().hostNames();
-    refused.keySet().retainAll(names.keySet());
-    Map<Owner, Map<String, String>> byUser = new HashMap<>();
-    names.forEach(
-        (id, host) ->
-            byUser
-                .computeIfAbsent(services.registrar().ownerOf(id), user -> new TreeMap<>())
-                .put(id, host));
+    List<LocalService> named = registered();
+    refused.keySet().retainAll(named.stream().map(LocalService::id).toList());
+    Map<Owner, List<LocalService>> byUser =
+        named.stream()
+            .sorted(Comparator.comparing(LocalService::id))
+            .collect(Collectors.groupingBy(one -> services.registrar().ownerOf(one.id())));
     List<CompletableFuture<?>> started = new ArrayList<>();
-    for (Map.Entry<Owner, Map<String, String>> user : byUser.entrySet()) {
+    for (Map.Entry<Owner, List<LocalService>> user : byUser.entrySet()) {
       try {
         started.add(refreshes.run(user.getKey(), () -> user.getValue().forEach(this::refresh)));
       } catch (RejectedExecutionException e) {
@@ -175,14 +177,15 @@ final class HostNames implements AutoCloseable {
     return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new));
   }
 
-  private void refresh(String id, String host) {
+  private void refresh(LocalService service) {
+    String host = service.hostName();
     if (isClosed) {
       return;
     }
     try {
       InetAddress found = resolver.resolve(host);
-      if (!isClosed && !found.equals(refused.get(id))) {
-        services.registrar().move(id, host, ownToNull(found), this::isAllowed);
+      if (!isClosed && !found.equals(refused.get(service.id()))) {
+        services.registrar().move(service.id(), host, ownToNull(found), this::isAllowed);
       }
     } catch (UnknownHostException e) {
       LOG.log(Level.DEBUG, "cannot resolve " + SafeText.escape(host));

@@ -217,11 +217,10 @@ public final class RegistrationApi implements AutoCloseable {
         services.drainer().loadChanges().thenCompose(loaded -> handler.handle(request));
   }
 
-  private CompletableFuture<String> apply(ServerRequest request, Change change, Duration timeout) {
+  private synchronized CompletableFuture<String> apply(
+      ServerRequest request, Change change, Duration timeout) {
     // Hold the lock so that the access check still holds when the change is applied.
-    synchronized (openAccess) {
-      return services.saving(() -> change.apply(request), timeout);
-    }
+    return services.saving(() -> change.apply(request), timeout);
   }
 
   /** Delays the result of saving a change until this node serves the change. */
@@ -340,43 +339,41 @@ public final class RegistrationApi implements AutoCloseable {
                     }));
   }
 
-  private CompletableFuture<String> register(
+  private synchronized CompletableFuture<String> register(
       Sender sender,
       RegistrationBody body,
       String product,
       HostNames.ResolvedAddress resolved,
       boolean isReplacing) {
-    synchronized (openAccess) {
-      LocalService registered = body.service(product, resolved.address());
-      if (!resolved.isKnown()) {
-        registered = atLastAddress(body, registered);
-      }
-      LocalService service =
-          isReplacing
-              ? registered
-              : services.registrar().withSeparateChecks(registered, owner(sender));
-      if (!sender.allowed()) {
-        openAccess.requireOwn(service);
-      }
-      CompletableFuture<String> saved =
-          services.saving(
-              () -> services.publish(() -> services.registrar().register(service, owner(sender))),
-              SAVE_TIMEOUT);
-      registered.checks().forEach(this::reportIfUnusable);
-      if (service.details().isUnresolved()) {
-        warnOnce(
-            "%s will not be announced until its Address %s can be resolved"
-                .formatted(
-                    SafeText.quote(service.registeredName()),
-                    SafeText.quote(service.details().address())));
-      }
-      if (!service.registeredName().equals(service.name())) {
-        warnOnce(
-            "%s is named %s in files, tags and commands, where a name must have 1 to 63 characters from A-Z a-z 0-9 . _ -"
-                .formatted(SafeText.quote(service.registeredName()), service.name()));
-      }
-      return saved;
+    LocalService registered = body.service(product, resolved.address());
+    if (!resolved.isKnown()) {
+      registered = atLastAddress(body, registered);
     }
+    LocalService service =
+        isReplacing
+            ? registered
+            : services.registrar().withSeparateChecks(registered, owner(sender));
+    if (!sender.allowed()) {
+      openAccess.requireOwn(service);
+    }
+    CompletableFuture<String> saved =
+        services.saving(
+            () -> services.publish(() -> services.registrar().register(service, owner(sender))),
+            SAVE_TIMEOUT);
+    registered.checks().forEach(this::reportIfUnusable);
+    if (service.details().isUnresolved()) {
+      warnOnce(
+          "%s will not be announced until its Address %s can be resolved"
+              .formatted(
+                  SafeText.quote(service.registeredName()),
+                  SafeText.quote(service.details().address())));
+    }
+    if (!service.registeredName().equals(service.name())) {
+      warnOnce(
+          "%s is named %s in files, tags and commands, where a name must have 1 to 63 characters from A-Z a-z 0-9 . _ -"
+              .formatted(SafeText.quote(service.registeredName()), service.name()));
+    }
+    return saved;
   }
 
   /**

@@ -92,7 +92,7 @@ public final class CheckTracker {
     this.since = time;
     this.changed = now;
     this.phase =
-        !spec.isActive() || status.compareTo(HealthStatus.WARNING) <= 0
+        !spec.isActive() || status.isHealthy()
             ? Phase.SETTLED
             : status == HealthStatus.PENDING ? Phase.UNKNOWN : Phase.STARTING;
     this.schedule = new CheckSchedule(spec, now);
@@ -224,7 +224,7 @@ public final class CheckTracker {
   }
 
   private boolean isSettledAndHealthy() {
-    return phase == Phase.SETTLED && status.compareTo(HealthStatus.WARNING) <= 0;
+    return phase == Phase.SETTLED && status.isHealthy();
   }
 
   /** Returns whether the check is critical only because the port has closed a moment ago. */
@@ -258,14 +258,14 @@ public final class CheckTracker {
     return isChanged;
   }
 
-  /** Returns whether a run that started at or after the given time has succeeded. */
-  public boolean hasPassedSince(long time) {
-    return passedAt != null && passedAt - time >= 0;
-  }
-
   /** Returns whether the check is critical only because it needs further successes. */
   public boolean isRecovering() {
     return status == HealthStatus.CRITICAL && oppositeResults > 0;
+  }
+
+  /** Returns when the last successful run began, or a success was reported; null if never. */
+  public @Nullable Long passedAt() {
+    return passedAt;
   }
 
   /** Records that the last failure was an expired TTL, and not a report. */

@@ -17,4 +17,9 @@ public enum HealthStatus {
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }
+
+  /** Returns whether this status leaves an instance in rotation. */
+  public boolean isHealthy() {
+    return this == PASSING || this == WARNING;
+  }
 }

@@ -79,8 +79,7 @@ public final class ServiceChecks {
   }
 
   private void notePass() {
-    if (!checks.isEmpty()
-        && all().stream().allMatch(check -> check.status().compareTo(HealthStatus.WARNING) <= 0)) {
+    if (!checks.isEmpty() && all().stream().allMatch(check -> check.status().isHealthy())) {
       hasPassed = true;
       awaitsFirstPass = false;
     }

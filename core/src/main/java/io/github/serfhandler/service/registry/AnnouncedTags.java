@@ -50,13 +50,12 @@ final class AnnouncedTags implements RegistryWriter.Part {
   private @Nullable StateFile file;
   private boolean isUnsaved;
 
-  /** The registry, which is also the lock. */
   private final LocalServices registry;
 
   /** The earlier entries, which the Serf agent may have until it confirms a change. */
   private ManagedTags unconfirmed = ManagedTags.NONE;
 
-  /** What the file should contain, as of the last write. */
+  /** What the file should contain, as of the last write. Confined to the writes. */
   private ManagedTags latest = ManagedTags.NONE;
 
   /** The file as this process last read or wrote it. Confined to the writes. */
@@ -127,40 +126,43 @@ final class AnnouncedTags implements RegistryWriter.Part {
     // A command that has found no daemon may still be setting the tags when the daemon starts.
     boolean isReplaced = !target.fingerprint().equals(version);
     ManagedTags found = isReplaced ? target.read(ManagedTags.NONE, ManagedTags::parse) : null;
-    boolean isChanged;
-    ManagedTags state;
-    synchronized (registry) {
-      if (found != null) {
-        own = own.including(found);
-        target.invalidate();
-        registry.changed();
-      }
-      isChanged = isUnsaved || isReplaced || !target.isWritten();
-      isUnsaved = false;
-      latest = isChanged ? own.including(unconfirmed) : latest;
-      state = latest;
-      saved.retainAll(state.services());
-    }
+    boolean isChanged = registry.compute(() -> beginWrite(target, found));
     if (isChanged) {
-      target.writeUnsynced(state.json().indented() + "\n");
+      target.writeUnsynced(latest.json().indented() + "\n");
       version = target.fingerprint();
     } else {
       target.retry();
     }
     if (target.isWritten()) {
-      written(state);
+      registry.update(this::written);
     } else {
       writer.failed();
     }
   }
 
-  private void written(ManagedTags state) {
-    synchronized (registry) {
-      saved.addAll(state.services());
-      if (isWithholding && !isUnsaved) {
-        isWithholding = false;
-        registry.changed();
-      }
+  /**
+   * Updates {@link #latest}, and returns whether it has to be written.
+   *
+   * @param found the content of the file if another process has replaced it
+   */
+  private boolean beginWrite(StateFile target, @Nullable ManagedTags found) {
+    if (found != null) {
+      own = own.including(found);
+      target.invalidate();
+      registry.changed();
+    }
+    boolean isChanged = isUnsaved || found != null || !target.isWritten();
+    isUnsaved = false;
+    latest = isChanged ? own.including(unconfirmed) : latest;
+    saved.retainAll(latest.services());
+    return isChanged;
+  }
+
+  private void written() {
+    saved.addAll(latest.services());
+    if (isWithholding && !isUnsaved) {
+      isWithholding = false;
+      registry.changed();
     }
   }
 

@@ -1,5 +1,7 @@
 package io.github.serfhandler.service.registry;
 
+import static java.util.Objects.requireNonNull;
+
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
@@ -7,6 +9,7 @@ import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckLoop {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** Also the lock that guards all other fields. */
+  /** The other fields are used only in its transactions. */
   private final LocalServices services;
 
   private final Registrations registrations;
@@ -51,13 +54,13 @@ final class CheckLoop {
     this.requestPasses = services.newPassLimiter();
   }
 
-  /** Sets the task that wakes the monitor. The caller must hold the lock. */
+  /** Sets the task that wakes the monitor. Call it in a transaction. */
   void onWake(Runnable task) {
     monitor = task;
     isBatching = false;
   }
 
-  /** Wakes the monitor, unless a request can wait for its batch. The caller must hold the lock. */
+  /** Wakes the monitor, unless a request can wait for its batch. Call it in a transaction. */
   void wake(boolean isRequest) {
     hasRequests |= isRequest;
     if (!isRequest || !isBatching) {
@@ -70,36 +73,38 @@ final class CheckLoop {
    * expired TTL checks and deregisters services that have failed for too long.
    */
   List<CheckTracker> start() {
-    synchronized (services) {
-      requestPasses.begin();
-      List<CheckTracker> due = new ArrayList<>();
-      boolean isChanged = false;
-      CheckScheduler checks = registrations.checks;
-      checks.makeUpForPause();
-      services.checkRequests().take().forEach(checks::request);
-      roles.update(registrations.all(), announcer.failOpen::healthyPeers, services.now());
-      // Only alias checks ask, so the drains of all services are not looked up for each check.
-      Predicate<String> drained = drains::isDrained;
-      for (Registration one : registrations.checked()) {
-        isChanged |= checks.start(one, drained, due);
-        if (checks.removalIn(one) == 0) {
-          reportExpiry(one);
-          boolean unused = services.registrar().remove(one.id());
-        }
+    return services.compute(this::startDue);
+  }
+
+  private List<CheckTracker> startDue() {
+    requestPasses.begin();
+    List<CheckTracker> due = new ArrayList<>();
+    boolean isChanged = false;
+    CheckScheduler checks = registrations.checks;
+    checks.makeUpForPause();
+    services.checkRequests().take().forEach(checks::request);
+    roles.update(registrations.all(), announcer.failOpen::healthyPeers, services.now());
+    // Only alias checks ask, so the drains of all services are not looked up for each check.
+    Predicate<String> drained = drains::isDrained;
+    for (Registration one : registrations.checked()) {
+      isChanged |= checks.start(one, drained, due);
+      if (checks.removalIn(one) == 0) {
+        reportExpiry(one);
+        boolean unused = services.registrar().remove(one.id());
       }
-      isChanged |= announcer.failOpen.update(services.now());
-      for (Registration one : registrations.all()) {
-        if (announcer.failOpen.sharesFailure(one)) {
-          isChanged |= one.checks.isDelayed();
-          one.checks.seeSharedFailure(services.now());
-        }
-      }
-      if (isChanged) {
-        services.changed();
-      }
-      endBatch();
-      return due;
     }
+    isChanged |= announcer.failOpen.update(services.now());
+    for (Registration one : registrations.all()) {
+      if (announcer.failOpen.sharesFailure(one)) {
+        isChanged |= one.checks.isDelayed();
+        one.checks.seeSharedFailure(services.now());
+      }
+    }
+    if (isChanged) {
+      services.changed();
+    }
+    endBatch();
+    return due;
   }
 
   private static void reportExpiry(Registration one) {
@@ -125,39 +130,37 @@ final class CheckLoop {
 
   /** Applies the result of a run. If the result is null, the check runs again shortly. */
   void finish(CheckTracker check, @Nullable CheckResult result) {
-    synchronized (services) {
-      boolean wasHealthy = check.status().compareTo(HealthStatus.WARNING) <= 0;
-      if (registrations.checks.finish(check, result)) {
-        if (wasHealthy && check.status() == HealthStatus.CRITICAL) {
-          announcer.failed();
-        }
-        services.changed();
-      } else if (check.instability().isPresent() || check.isFailingUnderLoad(services.now())) {
-        services.changes.fire();
-      }
-    }
+    services.update(
+        () -> {
+          boolean wasHealthy = check.status().isHealthy();
+          if (registrations.checks.finish(check, result)) {
+            if (wasHealthy && check.status() == HealthStatus.CRITICAL) {
+              announcer.failed();
+            }
+            services.changed();
+          } else if (check.instability().isPresent() || check.isFailingUnderLoad(services.now())) {
+            services.changes.fire();
+          }
+        });
   }
 
   /** Returns the nanoseconds until {@link #start} has to be called again. */
   long remaining() {
-    synchronized (services) {
-      long next =
-          Math.min(registrations.checks.remaining(), announcer.failOpen.remaining(services.now()));
-      long batch = requestPasses.remaining();
-      boolean isMissed = isBatching && hasRequests && batch == 0;
-      isBatching = batch > 0 || isMissed;
-      return isBatching ? Math.min(next, batch) : next;
-    }
+    return services.compute(
+        () -> {
+          long next =
+              Math.min(
+                  registrations.checks.remaining(), announcer.failOpen.remaining(services.now()));
+          long batch = requestPasses.remaining();
+          boolean isMissed = isBatching && hasRequests && batch == 0;
+          isBatching = batch > 0 || isMissed;
+          return isBatching ? Math.min(next, batch) : next;
+        });
   }
 
   /** See {@link FailOpenPolicy#updateCluster}; returns whether {@link #start} has to be called. */
   boolean updateCluster(String self, Catalog catalog) {
     return announcer.failOpen.updateCluster(self, catalog) || roles.isWatching();
-  }
-
-  /** See {@link FailOpenPolicy#hasHealthyPeer}. The caller must hold the lock. */
-  boolean hasHealthyPeer(Registration service) {
-    return announcer.failOpen.hasHealthyPeer(service);
   }
 
   /**
@@ -167,24 +170,46 @@ final class CheckLoop {
    * @param node the address of this node; null while it is unknown
    */
   @Nullable InetSocketAddress advertisedEndpoint(CheckTracker check, @Nullable InetAddress node) {
-    synchronized (services) {
-      Registration one = registrations.find(check.serviceId);
-      InetAddress address = one == null || one.service.addr() == null ? node : one.service.addr();
-      return one == null
-              || one.service.port() == 0
-              || address == null
-              || address.isLoopbackAddress()
-          ? null
-          : new InetSocketAddress(address, one.service.port());
-    }
+    LocalService one =
+        services.definition(check.serviceId).map(RegistrationFile.Entry::service).orElse(null);
+    InetAddress address = one == null || one.addr() == null ? node : one.addr();
+    return one == null || one.port() == 0 || address == null || address.isLoopbackAddress()
+        ? null
+        : new InetSocketAddress(address, one.port());
+  }
+
+  /**
+   * Reruns all checks shortly, as after a restart of the services, and returns the current time.
+   */
+  long restartAll() {
+    return services.compute(
+        () -> {
+          long now = services.now();
+          registrations.checked().forEach(one -> one.checks.restart(now));
+          services.changed();
+          return now;
+        });
+  }
+
+  /** Reruns the checks of a service shortly. Call it in the transaction that found the service. */
+  void restart(String serviceId, long now) {
+    requireNonNull(registrations.find(serviceId)).checks.restart(now);
+    services.changed();
+  }
+
+  /** Brings the next run of a check forward. Call it in the transaction that found the check. */
+  void runWithin(String serviceId, String checkId, long now, long nanos) {
+    Registration service = requireNonNull(registrations.find(serviceId));
+    requireNonNull(service.checks.find(checkId)).schedule.runWithin(now, nanos);
   }
 
   /** Records whether the port of a service accepts connections, and wakes the monitor if needed. */
   void seePort(Registration service, boolean isOpen) {
-    synchronized (services) {
-      if (service.checks.seePort(isOpen, services.now())) {
-        monitor.run();
-      }
-    }
+    services.update(
+        () -> {
+          if (service.checks.seePort(isOpen, services.now())) {
+            monitor.run();
+          }
+        });
   }
 }

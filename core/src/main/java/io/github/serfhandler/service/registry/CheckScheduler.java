@@ -104,7 +104,7 @@ final class CheckScheduler {
             same == null ? since(service.id(), HealthStatus.PASSING) : same.added,
             old == null ? null : old.checks,
             /* isDamped= */ service.configured() && !service.isActiveStandby());
-    boolean isPassing = same != null && same.worst().compareTo(HealthStatus.WARNING) <= 0;
+    boolean isPassing = same != null && same.worst().isHealthy();
     List<String> ids = service.checks().stream().map(CheckSpec::id).toList();
     for (CheckSpec spec : service.checks()) {
       CheckTracker known = same == null ? null : same.find(spec.id());

@@ -8,9 +8,11 @@ import java.util.stream.Collectors;
 
 /**
  * The recent crashes of containers. A crashed container is deregistered, so no failing check shows
- * a {@link HealthGate} that a change has broken it. Not thread-safe.
+ * a {@link HealthGate} that a change has broken it. Immutable.
  */
 final class Crashes {
+  static final Crashes NONE = new Crashes(Map.of());
+
   /** Longer than Docker's longest pause between restarts, so that a crash loop is always known. */
   private static final long RECENT_NANOS = Duration.ofMinutes(2).toNanos();
 
@@ -19,11 +21,17 @@ final class Crashes {
   private record Crash(String service, long time, String reason) {}
 
   /** The last crash of each service, by a key that differs from those of failing checks. */
-  private final Map<String, Crash> last = new HashMap<>();
+  private final Map<String, Crash> last;
 
-  void add(String service, String reason, long now) {
-    last.values().removeIf(crash -> now - crash.time() > KEPT_NANOS);
-    last.put("crash:" + service, new Crash(service, now, reason));
+  private Crashes(Map<String, Crash> last) {
+    this.last = last;
+  }
+
+  Crashes with(String service, String reason, long now) {
+    Map<String, Crash> next = new HashMap<>(last);
+    next.values().removeIf(crash -> now - crash.time() > KEPT_NANOS);
+    next.put("crash:" + service, new Crash(service, now, reason));
+    return new Crashes(next);
   }
 
   /** Adds the services that have crashed recently to those that a gate ignores. */

@@ -43,17 +43,10 @@ final class DefinitionResolver {
     this.lookup = lookup;
   }
 
-  private static List<LocalService> withHostNames(LocalServices services) {
-    return services.checked().stream()
-        .map(one -> one.service)
-        .filter(service -> service.configured() && !service.hostName().isEmpty())
-        .toList();
-  }
-
   /** Returns the address of each resolved name; an empty string stands for the node's address. */
   static Map<String, String> addresses(LocalServices services) {
     Map<String, String> addresses = new TreeMap<>();
-    for (LocalService one : withHostNames(services)) {
+    for (LocalService one : services.registrar().withHostNames(/* configured= */ true)) {
       if (!one.details().isUnresolved()) {
         addresses.put(one.hostName(), one.addr() == null ? "" : Addresses.text(one.addr()));
       }
@@ -75,7 +68,7 @@ final class DefinitionResolver {
   long refresh(@Nullable InetAddress node) {
     Map<String, List<InetAddress>> results = new HashMap<>();
     Set<String> failed = new TreeSet<>();
-    for (LocalService service : withHostNames(services)) {
+    for (LocalService service : services.registrar().withHostNames(/* configured= */ true)) {
       String host = service.hostName();
       List<InetAddress> found = results.computeIfAbsent(host, this::resolve);
       if (found.stream().anyMatch(one -> one.isLoopbackAddress() || one.equals(node))) {

@@ -28,24 +28,14 @@ final class DrainTargetResolver {
    */
   record Target(String service, List<Registration> named, List<String> entries) {}
 
-  private final LocalServices services;
-
+  private final StateReport report;
   private final Registrations registrations;
   private final Drains drains;
-  private final AnnouncedTags tags;
-  private final Announcer announcer;
 
-  DrainTargetResolver(
-      LocalServices services,
-      Registrations registrations,
-      Drains drains,
-      AnnouncedTags tags,
-      Announcer announcer) {
-    this.services = services;
-    this.registrations = registrations;
-    this.drains = drains;
-    this.tags = tags;
-    this.announcer = announcer;
+  DrainTargetResolver(StateReport report) {
+    this.report = report;
+    this.registrations = report.registrations();
+    this.drains = report.drains();
   }
 
   /**
@@ -65,14 +55,13 @@ final class DrainTargetResolver {
   private boolean isService(String name) {
     String service = find(name, /* mustExist= */ false);
     return name.startsWith(LocalServices.ALL)
-        || announcer.report().known().stream()
-            .anyMatch(one -> ServiceTags.matches(one.toString(), service));
+        || report.known().stream().anyMatch(one -> ServiceTags.matches(one.toString(), service));
   }
 
   /** Adds the product to a name that the first product lacks and exactly one other has. */
   private String qualified(String name) {
     Set<String> found = new TreeSet<>();
-    announcer.report().known().forEach(one -> found.add(one.product() + "/" + name));
+    report.known().forEach(one -> found.add(one.product() + "/" + name));
     found.removeIf(one -> name.contains("/") || !isService(one));
     boolean isExact = isService(name) || drains.isByOperator(registrations.full(name));
     return found.size() == 1 && !isExact ? found.iterator().next() : name;
@@ -106,13 +95,13 @@ final class DrainTargetResolver {
    */
   private String find(String name, boolean mustExist) {
     Set<String> known = new TreeSet<>();
-    services.services().forEach(state -> known.add(state.service().toString()));
+    report.services().forEach(state -> known.add(state.service().toString()));
     String legal = registrations.full(NameRules.withLegalService(name));
     String service =
         known.stream().anyMatch(one -> ServiceTags.withoutPort(one).equals(legal))
             ? legal
             : registrations.full(name);
-    tags.services().forEach(one -> known.add(one.toString()));
+    report.tags().services().forEach(one -> known.add(one.toString()));
     if (mustExist && known.stream().noneMatch(one -> ServiceTags.matches(one, service))) {
       throw new IllegalArgumentException(
           "this node has no service %s; it has %s"

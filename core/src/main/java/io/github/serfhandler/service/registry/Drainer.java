@@ -34,14 +34,13 @@ public final class Drainer {
 
   private static final Duration LOAD_TIMEOUT = Duration.ofMillis(200);
 
-  /** Also the lock that guards all other fields. */
+  /** The other fields are used only in its transactions. */
   private final LocalServices services;
 
   private final Registrations registrations;
   private final Drains drains;
   private final AnnouncedTags tags;
   private final Announcer announcer;
-  private final DrainTargetResolver targets;
   private final RegistryWriter writer;
 
   Drainer(
@@ -57,7 +56,6 @@ public final class Drainer {
     this.drains = drains;
     this.tags = tags;
     this.announcer = announcer;
-    this.targets = new DrainTargetResolver(services, registrations, drains, tags, announcer);
   }
 
   /**
@@ -110,7 +108,8 @@ public final class Drainer {
   private Outcome execute(DrainRequest request) {
     drains.expectRestarts();
     services.changed();
-    DrainTargetResolver.Target target = targets.resolve(request);
+    DrainTargetResolver.Target target =
+        new DrainTargetResolver(announcer.report()).resolve(request);
     String service = target.service();
     boolean inUse = request.inUse();
     boolean isNamed = !target.entries().isEmpty();
@@ -204,10 +203,11 @@ public final class Drainer {
    * @throws NotAllowedException if the client may not change every matching instance
    */
   public void drain(String service, String reason, Owner by) {
-    synchronized (services) {
-      requireMayChange(service, by);
-      drains.add(List.of(service), reason, announcer.report().known(), by);
-    }
+    services.update(
+        () -> {
+          requireMayChange(service, by);
+          drains.add(List.of(service), reason, announcer.report().known(), by);
+        });
   }
 
   /**
@@ -218,22 +218,23 @@ public final class Drainer {
    * @throws NotAllowedException if the sender may not change the service
    */
   public void setMaintenance(String id, boolean isEnabled, String reason, Owner by) {
-    synchronized (services) {
-      Registration found = registrations.find(id);
-      if (found == null) {
-        throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
-      }
-      if (isEnabled) {
-        requireMayChange(found.endpoint(), by);
-        String entry =
-            registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
-        drains.add(List.of(entry), reason, announcer.report().known(), by);
-      } else {
-        // This also ends a drain of all ports, which may apply to instances of other owners.
-        requireMayChange(drains.coversAllPorts(found) ? found.name() : found.endpoint(), by);
-        drains.remove(found, by);
-      }
-    }
+    services.update(
+        () -> {
+          Registration found = registrations.find(id);
+          if (found == null) {
+            throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
+          }
+          if (isEnabled) {
+            requireMayChange(found.endpoint(), by);
+            String entry =
+                registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
+            drains.add(List.of(entry), reason, announcer.report().known(), by);
+          } else {
+            // This also ends a drain of all ports, which may apply to instances of other owners.
+            requireMayChange(drains.coversAllPorts(found) ? found.name() : found.endpoint(), by);
+            drains.remove(found, by);
+          }
+        });
   }
 
   /**
@@ -243,19 +244,20 @@ public final class Drainer {
    * @throws NotAllowedException if the client may not change all of the services
    */
   public void drainEach(boolean isDrained, String reason, Owner by) {
-    synchronized (services) {
-      requireMayChange(LocalServices.ALL, by);
-      List<String> entries = new ArrayList<>();
-      registrations.effective().forEach(one -> entries.add(one.endpoint()));
-      if (by.equals(Owner.ANYBODY)) {
-        entries.add(LocalServices.APPLICATIONS);
-      }
-      if (isDrained) {
-        drains.add(entries, reason, announcer.report().known(), by);
-      } else {
-        drains.remove(entries, by);
-      }
-    }
+    services.update(
+        () -> {
+          requireMayChange(LocalServices.ALL, by);
+          List<String> entries = new ArrayList<>();
+          registrations.effective().forEach(one -> entries.add(one.endpoint()));
+          if (by.equals(Owner.ANYBODY)) {
+            entries.add(LocalServices.APPLICATIONS);
+          }
+          if (isDrained) {
+            drains.add(entries, reason, announcer.report().known(), by);
+          } else {
+            drains.remove(entries, by);
+          }
+        });
   }
 
   /**
@@ -273,28 +275,28 @@ public final class Drainer {
    *     user drained the service
    */
   public void undrain(String service, Owner by) {
-    synchronized (services) {
-      // This also ends drains that cover all ports.
-      requireMayChange(ServiceTags.withoutPort(service), by);
-      drains.remove(List.of(service), by);
-    }
+    services.update(
+        () -> {
+          // This also ends drains that cover all ports.
+          requireMayChange(ServiceTags.withoutPort(service), by);
+          drains.remove(List.of(service), by);
+        });
   }
 
   /** Ends the drain that a shutdown has left behind, and keeps those of operators. */
   public void endShutdown() {
-    synchronized (services) {
-      DrainedServices.Drain drain = drains.now().drains().get(LocalServices.ALL);
-      if (drain != null && drain.reason().equals(SHUTDOWN)) {
-        drains.change(present -> present.without(LocalServices.ALL::equals));
-      }
-    }
+    services.update(
+        () -> {
+          DrainedServices.Drain drain = drains.now().drains().get(LocalServices.ALL);
+          if (drain != null && drain.reason().equals(SHUTDOWN)) {
+            drains.change(present -> present.without(LocalServices.ALL::equals));
+          }
+        });
   }
 
   /** Ends all drains, both of the node and of individual services. */
   public void undrainAll() {
-    synchronized (services) {
-      drains.change(present -> DrainedServices.NONE);
-    }
+    services.update(() -> drains.change(present -> DrainedServices.NONE));
   }
 
   /**
@@ -303,9 +305,7 @@ public final class Drainer {
    * @param entry in the format of the tag {@code svc}
    */
   public boolean mayChange(String entry, Owner by) {
-    synchronized (services) {
-      return by.isTrusted() || tags.mayChange(entry, by);
-    }
+    return services.compute(() -> by.isTrusted() || tags.mayChange(entry, by));
   }
 
   private void requireMayChange(String entry, Owner by) {
@@ -321,18 +321,14 @@ public final class Drainer {
    * undrained.
    */
   public boolean isNodeDrained() {
-    synchronized (services) {
-      return drains.now().entries().contains(LocalServices.ALL);
-    }
+    return services.compute(() -> drains.now().entries().contains(LocalServices.ALL));
   }
 
   /**
    * Returns when a command last drained or undrained a service, in {@link System#nanoTime} units.
    */
   public long drainedAt() {
-    synchronized (services) {
-      return drains.commandedAt();
-    }
+    return services.compute(drains::commandedAt);
   }
 
   /**
@@ -340,23 +336,24 @@ public final class Drainer {
    * whole node.
    */
   public Optional<Listing.Check> maintenance(LocalService service) {
-    synchronized (services) {
-      Registration found = registrations.find(service.id());
-      if (found == null || isNodeDrained()) {
-        return Optional.ofNullable(found).flatMap(drains::check);
-      }
-      return drains // For compatibility, this includes a drain of all applications.
-          .of(found)
-          .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
-    }
+    return services.compute(
+        () -> {
+          Registration found = registrations.find(service.id());
+          if (found == null || isNodeDrained()) {
+            return Optional.ofNullable(found).flatMap(drains::check);
+          }
+          return drains // For compatibility, this includes a drain of all applications.
+              .of(found)
+              .map(
+                  drain ->
+                      Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
+        });
   }
 
   /**
    * Returns the maintenance check that represents a drain of the node or of all its applications.
    */
   public Optional<Listing.Check> nodeMaintenance() {
-    synchronized (services) {
-      return drains.nodeCheck(/* withApplications= */ true);
-    }
+    return services.compute(() -> drains.nodeCheck(/* withApplications= */ true));
   }
 }

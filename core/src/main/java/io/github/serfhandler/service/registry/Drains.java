@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -46,8 +45,7 @@ final class Drains {
 
   private final Registrations registrations;
   private final Clock clock;
-  private final LongSupplier nanoTime;
-  private final Runnable changed;
+  private final LocalServices registry;
 
   private DrainedServices drained = DrainedServices.NONE;
 
@@ -60,7 +58,6 @@ final class Drains {
   /** Whether the last write has failed. Confined to the writes. */
   private boolean isFailing;
 
-  private final Object lock;
   private final Runnable requestWrite;
   private @Nullable DrainFile file;
   private Instant opened = Instant.MIN;
@@ -69,21 +66,14 @@ final class Drains {
   /**
    * Creates an empty set of drains.
    *
-   * @param services the registry, which is notified of each change
+   * @param registry is notified of each change
    */
-  Drains(
-      Registrations registrations,
-      Clock clock,
-      LongSupplier nanoTime,
-      LocalServices services,
-      Runnable requestWrite) {
-    this.lock = services;
+  Drains(Registrations registrations, Clock clock, LocalServices registry, Runnable requestWrite) {
+    this.registry = registry;
     this.requestWrite = requestWrite;
     this.registrations = registrations;
     this.clock = clock;
-    this.nanoTime = nanoTime;
-    this.changed = services::changed;
-    this.commandedAt = nanoTime.getAsLong();
+    this.commandedAt = registry.now();
   }
 
   /**
@@ -251,7 +241,7 @@ final class Drains {
       if (registrations.checks.isMonitored()
           && before.contains(one.id())
           && !after.contains(one.id())) {
-        one.checks.endDrain(nanoTime.getAsLong());
+        one.checks.endDrain(registry.now());
       }
     }
   }
@@ -261,7 +251,7 @@ final class Drains {
    * commands usually surround a service restart.
    */
   void expectRestarts() {
-    commandedAt = nanoTime.getAsLong();
+    commandedAt = registry.now();
     registrations.all().forEach(one -> one.checks.retry(commandedAt));
   }
 
@@ -337,19 +327,26 @@ final class Drains {
       isFailing = true;
       throw e;
     } finally {
-      synchronized (lock) {
-        saved = present;
-        if (found.isPresent()) {
-          // The file may be touched without a change: undrain does so after the restart of a
-          // service that was not drained.
-          expectRestarts();
-        }
-        if (found.isPresent() || !next.equals(own)) {
-          set(next.withChanges(own, drained));
-          changed.run();
-        }
-      }
+      written(own, next, present, /* isReloaded= */ found.isPresent());
     }
+  }
+
+  /** Applies what a write has found in the file, and keeps the changes that were made meanwhile. */
+  private void written(
+      DrainedServices own, DrainedServices next, DrainedServices inFile, boolean isReloaded) {
+    registry.update(
+        () -> {
+          saved = inFile;
+          if (isReloaded) {
+            // The file may be touched without a change: undrain does so after the restart of a
+            // service that was not drained.
+            expectRestarts();
+          }
+          if (isReloaded || !next.equals(own)) {
+            set(next.withChanges(own, drained));
+            registry.changed();
+          }
+        });
   }
 
   /** Changes which services are drained. The change applies even if it cannot be saved. */
@@ -357,7 +354,7 @@ final class Drains {
     set(change.apply(drained));
     isUnsaved = true;
     requestWrite.run();
-    changed.run();
+    registry.changed();
   }
 
   /**

@@ -1,11 +1,12 @@
 package io.github.serfhandler.service.registry;
 
-import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.service.check.CheckKind;
-import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
-import io.github.serfhandler.service.tags.ManagedTags;
+import io.github.serfhandler.service.registry.HealthView.Check;
+import io.github.serfhandler.service.registry.HealthView.Entry;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,22 +41,17 @@ import java.util.stream.Collectors;
  */
 public final class HealthGate {
   /** Maximum interval between the runs of a check while the gate is polled. */
-  private static final long INTERVAL_NANOS = Duration.ofSeconds(3).toNanos();
+  static final long INTERVAL_NANOS = Duration.ofSeconds(3).toNanos();
 
   private static final long RESTART_WINDOW_NANOS = Duration.ofSeconds(30).toNanos();
   private static final long MAX_GRACE_NANOS = Duration.ofSeconds(30).toNanos();
   private static final int MAX_OUTAGES_PER_INSTANCE = 2;
 
-  /** Also the lock that guards all other fields. */
   private final LocalServices services;
+  private final HealthBaseline before;
 
-  private final Registrations registrations;
-  private final Set<String> brokenBefore;
-  private final Map<String, Integer> baseline;
+  // The lock of this gate guards the following fields. It is taken before that of the registry.
   private final Map<String, Service> observed = new HashMap<>();
-
-  /** The services that look like jobs, because they have no check or no other instance. */
-  private final Set<String> jobs = new HashSet<>();
 
   private Set<String> stopped = Set.of();
   private boolean hasBegun;
@@ -100,136 +96,99 @@ public final class HealthGate {
   /** Resumes a gate after a restart of the daemon, with what it knew before the change. */
   public HealthGate(
       LocalServices services, Set<String> brokenBefore, Map<String, Integer> baseline) {
+    this(
+        services,
+        new HealthBaseline(
+            Set.copyOf(brokenBefore), Map.copyOf(baseline), Set.of(), services.now()));
+  }
+
+  private HealthGate(LocalServices services, HealthBaseline before) {
     this.services = services;
-    this.registrations = services.report().registrations();
-    this.brokenBefore = Set.copyOf(brokenBefore);
-    this.baseline = Map.copyOf(baseline);
-    this.changeStart = services.now();
+    this.before = before;
+    this.changeStart = before.time();
   }
 
   /** Creates a gate for a change that is about to be applied. */
   public static HealthGate ofCurrentState(LocalServices services) {
-    synchronized (services) {
-      StateReport report = services.report();
-      Registrations registrations = report.registrations();
-      Set<String> broken = new HashSet<>();
-      registrations.checked().stream()
-          .flatMap(one -> one.checks.all().stream())
-          .filter(HealthGate::isBroken)
-          .forEach(check -> broken.add(name(check)));
-      registrations.crashes.addRecent(broken, services.now());
-      Map<String, Set<String>> serving = onlyInTags(report);
-      for (Registration one : registrations.effective()) {
-        if (isEligible(one, report)
-            && (passes(one) || one.checks.all().stream().noneMatch(HealthGate::isBroken))) {
-          Set<String> addresses = serving.computeIfAbsent(one.name(), name -> new HashSet<>());
-          // An earlier restart may have left a registration behind whose TTL has not expired yet.
-          if (!hasHeartbeat(one)
-              || one.checks.all().stream().noneMatch(check -> check.isSilent(report.now()))) {
-            addresses.add(address(one));
-          }
-        }
-      }
-      Map<String, Integer> baseline = new HashMap<>();
-      serving.forEach((name, addresses) -> baseline.put(name, Math.max(1, addresses.size())));
-      HealthGate gate = new HealthGate(services, broken, baseline);
-      registrations.effective().stream()
-          .filter(one -> one.checks.all().isEmpty() || !services.checkLoop().hasHealthyPeer(one))
-          .forEach(one -> gate.jobs.add(one.name()));
-      return gate;
-    }
+    return new HealthGate(services, services.baseline());
   }
 
   /** Returns the checks that are ignored because they failed before the change. */
   public Set<String> brokenBefore() {
-    return brokenBefore;
+    return before.broken();
   }
 
   /** Returns how many instances were in rotation before the change, by {@code PRODUCT/SERVICE}. */
   public Map<String, Integer> baseline() {
-    return baseline;
+    return before.instances();
   }
 
   /** Ignores the services that the change is meant to stop, given as {@code PRODUCT/SERVICE}. */
-  public void acceptStopped(Set<String> names) {
-    synchronized (services) {
-      stopped = Set.copyOf(names);
-    }
+  public synchronized void acceptStopped(Set<String> names) {
+    stopped = Set.copyOf(names);
   }
 
   /** Records that the change was rolled back. The gate then waits for the whole baseline. */
-  public void rolledBack() {
-    synchronized (services) {
-      isRollback = true;
-      stopped = Set.of();
-    }
+  public synchronized void rolledBack() {
+    isRollback = true;
+    stopped = Set.of();
   }
 
   /**
    * Starts the evaluation once the change or its rollback has taken effect. All checks are rerun
    * shortly, and only the new results apply.
    */
-  public void begin() {
-    synchronized (services) {
-      begunAt = services.now();
-      changeStart = isRollback ? begunAt : changeStart;
-      hasBegun = true;
-      observed.clear();
-      registrations.checked().forEach(one -> one.checks.restart(begunAt));
-      services.changed();
-    }
+  public synchronized void begin() {
+    begunAt = services.checkLoop().restartAll();
+    changeStart = isRollback ? begunAt : changeStart;
+    hasBegun = true;
+    observed.clear();
   }
 
   /** Returns whether the last {@link #result} saw a service's check that has passed. */
-  public boolean isChecked() {
-    synchronized (services) {
-      return isChecked;
-    }
+  public synchronized boolean isChecked() {
+    return isChecked;
   }
 
   /**
    * Returns the result since {@link #begin}. The caller should poll this method every second. All
    * checks then run every few seconds.
+   *
+   * @param isUsed whether something on this node uses the change; if not, a job may end
    */
-  public Result result() {
-    return result(/* isUsed= */ true);
+  public synchronized Result result(boolean isUsed) {
+    // No check result may arrive between the view and the restarts that it leads to.
+    return hasBegun ? services.compute(() -> evaluate(services.health(), isUsed)) : Result.HEALTHY;
   }
 
-  /** Like {@link #result()}, but a job may end unless something on this node uses the change. */
-  public Result result(boolean isUsed) {
-    synchronized (services) {
-      if (!hasBegun) {
-        return Result.HEALTHY;
+  private Result evaluate(HealthView view, boolean isUsed) {
+    isChecked = false;
+    Result result = Result.HEALTHY;
+    for (Map.Entry<String, String> crash :
+        view.crashes().since(changeStart, before.broken()).entrySet()) {
+      if (!stopped.contains(crash.getKey())) {
+        result = result.and(new Result(true, crash.getValue(), crash.getKey()));
       }
-      isChecked = false;
-      StateReport report = services.report();
-      Result result = Result.HEALTHY;
-      for (Map.Entry<String, String> crash :
-          registrations.crashes.since(changeStart, brokenBefore).entrySet()) {
-        if (!stopped.contains(crash.getKey())) {
-          result = result.and(new Result(true, crash.getValue(), crash.getKey()));
-        }
-      }
-      for (Registration node : registrations.nodes()) {
-        if (report.drains().of(node).isEmpty()) {
-          result = result.and(checksSince(begunAt, node, report.now()));
-        }
-      }
-      Map<String, Set<String>> tagged = onlyInTags(report);
-      Map<String, List<Registration>> registered =
-          registrations.all().stream().collect(Collectors.groupingBy(Registration::name));
-      Set<String> names = new TreeSet<>(baseline.keySet());
-      names.removeIf(name -> !isUsed && jobs.contains(name));
-      names.addAll(registered.keySet());
-      names.removeAll(stopped);
-      observed.keySet().retainAll(names);
-      for (String name : names) {
-        Service service = observed.computeIfAbsent(name, Service::new);
-        List<Registration> all = registered.getOrDefault(name, List.of());
-        result = result.and(service.evaluate(all, tagged.getOrDefault(name, Set.of()), report));
-      }
-      return result;
     }
+    for (Entry node : view.nodes()) {
+      if (node.drainedBy().isEmpty()) {
+        result = result.and(checksSince(begunAt, node, node.isDelayed(), view.now()));
+      }
+    }
+    Map<String, List<Entry>> registered =
+        view.services().stream().collect(Collectors.groupingBy(Entry::service));
+    Set<String> names = new TreeSet<>(before.instances().keySet());
+    names.removeIf(name -> !isUsed && before.jobs().contains(name));
+    names.addAll(registered.keySet());
+    names.removeAll(stopped);
+    observed.keySet().retainAll(names);
+    for (String name : names) {
+      Service service = observed.computeIfAbsent(name, Service::new);
+      List<Entry> all = registered.getOrDefault(name, List.of());
+      result =
+          result.and(service.evaluate(all, view.tagged().getOrDefault(name, Set.of()), view.now()));
+    }
+    return result;
   }
 
   /** What the gate has observed of one registration. */
@@ -252,7 +211,7 @@ public final class HealthGate {
     private final String name;
     private final int expected;
 
-    /** The registrations by their {@link HealthGate#identity}. */
+    /** The registrations by their {@link Entry#identity}. */
     private final Map<String, Instance> instances = new HashMap<>();
 
     /** The addresses that an operator has drained, and may since have stopped. */
@@ -263,30 +222,30 @@ public final class HealthGate {
 
     Service(String name) {
       this.name = name;
-      this.expected = baseline.getOrDefault(name, 0);
+      this.expected = before.instances().getOrDefault(name, 0);
     }
 
-    Result evaluate(List<Registration> all, Set<String> tagged, StateReport report) {
-      track(all, report.now());
+    Result evaluate(List<Entry> all, Set<String> tagged, long now) {
+      track(all, now);
       Map<String, String> serving = new HashMap<>(); // The addresses, by identity.
       tagged.forEach(address -> serving.put(address, address));
       Map<Integer, Result> unhealthy = new TreeMap<>();
       int replacedBefore = isRollback ? all.size() : 0;
       for (int i = 0; i < all.size(); i++) {
-        Registration one = all.get(i);
-        Result result = observe(one, report, serving);
+        Entry one = all.get(i);
+        Result result = observe(one, now, serving);
         if (!result.isHealthy()) {
           unhealthy.put(i, result);
-        } else if (serving.containsKey(identity(one))) {
+        } else if (serving.containsKey(one.identity())) {
           // An application may also return to a registration that it had left behind.
           boolean isRevived =
-              one.checks.all().stream().anyMatch(check -> brokenBefore.contains(name(check)));
+              one.checks().stream().anyMatch(check -> before.broken().contains(check.name()));
           replacedBefore = Math.max(replacedBefore, isRevived ? all.size() : i);
         }
       }
       Set<String> addresses = new HashSet<>(serving.values());
       addresses.addAll(inMaintenance);
-      if (expected == 0 && !addresses.isEmpty() && !brokenBefore.isEmpty()) {
+      if (expected == 0 && !addresses.isEmpty() && !before.broken().isEmpty()) {
         return Result.HEALTHY; // One instance is better than the outage before the change.
       }
       boolean isComplete = addresses.size() >= expected;
@@ -295,7 +254,7 @@ public final class HealthGate {
         boolean isLeftBehind =
             isComplete
                 && one.getKey() < replacedBefore
-                && (isRollback || !all.get(one.getKey()).service.configured());
+                && (isRollback || !all.get(one.getKey()).definition().configured());
         result = isLeftBehind ? result : result.and(one.getValue());
       }
       if (!isComplete) {
@@ -309,13 +268,13 @@ public final class HealthGate {
     }
 
     /** Forgets removed registrations, and doubts those that a new one may have replaced. */
-    private void track(List<Registration> all, long now) {
-      Set<String> present = all.stream().map(HealthGate::identity).collect(Collectors.toSet());
+    private void track(List<Entry> all, long now) {
+      Set<String> present = all.stream().map(Entry::identity).collect(Collectors.toSet());
       instances.keySet().retainAll(present);
       if (present.size() > Math.max(expected, instances.size())) {
-        for (Registration one : all) {
-          Instance known = instances.get(identity(one));
-          if (known != null && hasHeartbeat(one)) {
+        for (Entry one : all) {
+          Instance known = instances.get(one.identity());
+          if (known != null && one.hasHeartbeat()) {
             known.since = now;
           }
         }
@@ -323,38 +282,37 @@ public final class HealthGate {
     }
 
     /** Returns the result of a registration's checks, and adds it to those serving if it counts. */
-    private Result observe(Registration one, StateReport report, Map<String, String> serving) {
-      long now = report.now();
-      Instance instance = instances.computeIfAbsent(identity(one), any -> new Instance(begunAt));
-      Optional<Owner> drainedBy = report.drains().of(one).map(drain -> drain.owner());
+    private Result observe(Entry one, long now, Map<String, String> serving) {
+      Instance instance = instances.computeIfAbsent(one.identity(), any -> new Instance(begunAt));
+      Optional<Owner> drainedBy = one.drainedBy();
+      boolean isDelayed = one.isDelayed();
       boolean mayRestart = now - begunAt < RESTART_WINDOW_NANOS;
       if (instance.isDrained != drainedBy.isPresent()) {
         instance.isDrained = drainedBy.isPresent();
         instance.since = now;
-        one.checks.restart(now);
-        services.changed();
+        services.checkLoop().restart(one.definition().id(), now);
+        isDelayed = false; // The restart ends the delay.
       } else if (mayRestart
-          && one.checks.all().stream()
-              .anyMatch(check -> check.isServiceGone() || check.isOverdue(now))) {
+          && one.checks().stream().anyMatch(check -> check.isServiceGone() || check.isOverdue())) {
         instance.since = now;
       }
-      Result result = checksSince(instance.since, one, now);
+      Result result = checksSince(instance.since, one, isDelayed, now);
       if (drainedBy.isPresent()) {
         if (instance.isSettled && result.isHealthy() && drainedBy.get().equals(Owner.OPERATOR)) {
-          inMaintenance.add(address(one));
+          inMaintenance.add(one.address());
         }
         return Result.HEALTHY;
       }
-      inMaintenance.remove(address(one));
-      if (report.isStandby(one) && services.checkLoop().hasHealthyPeer(one)) {
-        serving.put(identity(one), address(one));
+      inMaintenance.remove(one.address());
+      if (one.isStandby()) {
+        serving.put(one.identity(), one.address());
         return Result.HEALTHY;
       }
-      boolean serves = result.isHealthy() && passes(one) && isEligible(one, report);
+      boolean serves = result.isHealthy() && one.isServing();
       instance.isSettled = serves && !mayRestart;
       if (serves) {
-        serving.put(identity(one), address(one));
-        isChecked |= one.checks.all().stream().anyMatch(check -> check.hasPassedSince(begunAt));
+        serving.put(one.identity(), one.address());
+        isChecked |= one.checks().stream().anyMatch(check -> check.hasPassedSince(begunAt));
       }
       return result;
     }
@@ -375,87 +333,37 @@ public final class HealthGate {
   }
 
   /** Evaluates the checks of a registration, and shortens their intervals. */
-  private Result checksSince(long time, Registration one, long now) {
-    String service = one.isNode ? "" : one.name();
+  private Result checksSince(long time, Entry one, boolean isDelayed, long now) {
+    String service = one.service();
+    LocalService subject = one.definition();
     Result result = Result.HEALTHY;
-    for (CheckTracker check : one.checks.all()) {
+    for (Check check : one.checks()) {
+      CheckSpec spec = check.state().check();
       // The target of an alias is evaluated separately.
-      if (brokenBefore.contains(name(check)) || check.spec.kind() == CheckKind.ALIAS) {
+      if (before.broken().contains(check.name()) || spec.kind() == CheckKind.ALIAS) {
         continue;
       }
       boolean hasPassed = check.hasPassedSince(time);
-      if (check.spec.isActive()) {
-        check.schedule.runWithin(now, INTERVAL_NANOS);
+      if (spec.isActive()) {
+        services.checkLoop().runWithin(subject.id(), spec.id(), now, INTERVAL_NANOS);
       }
-      if (check.status() == HealthStatus.CRITICAL) {
+      if (check.state().status() == HealthStatus.CRITICAL) {
         String output = check.state().output();
-        String reason = one + " is unhealthy" + (output.isEmpty() ? "" : ": " + output);
-        boolean isFailure =
-            hasPassed && !check.isRecovering() && !check.mayBeTransient(INTERVAL_NANOS);
-        boolean mayBeShared = isFailure && !check.isServiceGone() && !check.isOverdue(now);
+        String reason = subject + " is unhealthy" + (output.isEmpty() ? "" : ": " + output);
+        boolean isFailure = hasPassed && !check.mayRecover();
+        boolean mayBeShared = isFailure && !check.isServiceGone() && !check.isOverdue();
         long grace = mayBeShared ? Math.min(check.detectionSpread(), MAX_GRACE_NANOS) : 0;
         result = result.and(new Result(isFailure, reason, service, grace));
       } else if (!hasPassed && check.state().problem().isEmpty()) {
-        String reason = "the check %s of %s has not passed yet".formatted(check.spec.id(), one);
+        String reason = "the check %s of %s has not passed yet".formatted(spec.id(), subject);
         result = result.and(new Result(false, reason, service));
-      } else if (hasHeartbeat(one) && check.isOverdue(now)) {
-        result = result.and(new Result(false, one + " has stopped reporting its status", service));
+      } else if (one.hasHeartbeat() && check.isOverdue()) {
+        result =
+            result.and(new Result(false, subject + " has stopped reporting its status", service));
       }
     }
-    return one.checks.isDelayed()
-        ? result.and(new Result(false, one + " is still announced as unhealthy", service))
+    return isDelayed
+        ? result.and(new Result(false, subject + " is still announced as unhealthy", service))
         : result;
-  }
-
-  /** Returns the instances in rotation that only the Serf agent's tags announce, by service. */
-  private static Map<String, Set<String>> onlyInTags(StateReport report) {
-    Set<String> managed = report.tags().ownOrWithdrawn();
-    report.registrations().all().forEach(one -> managed.add(one.endpoint()));
-    Map<String, Set<String>> found = new HashMap<>();
-    for (ServiceRegistration one : report.tags().services()) {
-      if (!one.down()
-          && report.drains().of(one).isEmpty()
-          && ManagedTags.entries(one).stream().noneMatch(managed::contains)) {
-        found
-            .computeIfAbsent(one.product() + "/" + one.service(), name -> new HashSet<>())
-            .add(one.toString());
-      }
-    }
-    return found;
-  }
-
-  /** Returns whether a registration is in rotation provided that its own checks pass. */
-  private static boolean isEligible(Registration one, StateReport report) {
-    return !one.isUnresolved()
-        && !one.resolved().product().isEmpty()
-        && report.drains().of(one).isEmpty()
-        && report.nodeFailure(one.owner()).isEmpty();
-  }
-
-  private static boolean passes(Registration one) {
-    return one.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
-  }
-
-  private static boolean isBroken(CheckTracker check) {
-    return check.status().compareTo(HealthStatus.PENDING) >= 0 && !check.mayBeTransient();
-  }
-
-  /** Returns whether the application reports its own status, so that its exit shows late. */
-  private static boolean hasHeartbeat(Registration one) {
-    return !one.isContainer() && one.checks.all().stream().anyMatch(CheckTracker::isTtl);
-  }
-
-  /** Registrations with the same address are one instance. Workers without a port are not. */
-  private static String address(Registration one) {
-    return one.service.port() == 0 ? one.id() : one.endpoint();
-  }
-
-  /** Changes if an application deregisters and returns, but not if it repeats its registration. */
-  private static String identity(Registration one) {
-    return one.id() + " " + one.endpoint() + " " + one.checks.added;
-  }
-
-  private static String name(CheckTracker check) {
-    return check.serviceId + " " + check.spec.id();
   }
 }

@@ -34,12 +34,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,9 +59,10 @@ import org.jspecify.annotations.Nullable;
  *       explains the result
  * </ul>
  *
- * <p>This class is the lock for those objects, passes the settings and the Serf tags to them, and
- * notifies listeners of each change. External requests go to its {@link #registrar} and its {@link
- * #drainer}.
+ * <p>Only this class takes the lock for those objects. Other classes read immutable views, or pass
+ * a transaction to {@link #update} or {@link #compute}. This class also passes the settings and the
+ * Serf tags to them, and notifies listeners of each change. External requests go to its {@link
+ * #registrar} and its {@link #drainer}.
  */
 public final class LocalServices {
   /** The drain entry that matches all services of the node. */
@@ -156,7 +157,7 @@ public final class LocalServices {
     this.nanoTime = nanoTime;
     this.checkRequests = new CheckRequests(nanoTime);
     this.registrations = new Registrations(clock, nanoTime, writer, this::requestCommit);
-    this.drains = new Drains(registrations, clock, nanoTime, this, this::requestCommit);
+    this.drains = new Drains(registrations, clock, this, this::requestCommit);
     this.commit = new RegistryCommit(this, registrations, drains);
     this.tags = new AnnouncedTags(registrations, this::withUntagged, this, writer);
     this.announcer = new Announcer(registrations, drains, tags, nanoTime);
@@ -214,6 +215,35 @@ public final class LocalServices {
     if (old == null && last.isOfEarlierBoot()) {
       registrar.deregisterContainers(); // Otherwise they would stay for as long as Docker is down.
     }
+  }
+
+  /** Runs a transaction: no other thread sees or changes the state meanwhile. It must not block. */
+  synchronized void update(Runnable transaction) {
+    transaction.run();
+  }
+
+  /** Like {@link #update}, for a transaction with a result. */
+  synchronized <T> T compute(Supplier<T> transaction) {
+    return transaction.get();
+  }
+
+  synchronized HealthView health() {
+    return HealthView.of(announcer.report(), announcer.failOpen);
+  }
+
+  synchronized HealthBaseline baseline() {
+    return HealthBaseline.of(announcer.report(), announcer.failOpen);
+  }
+
+  /** Returns the current warnings. The calling task runs again after a write has failed. */
+  synchronized RegistryWarnings warnings() {
+    writer.trackFailures();
+    return RegistryWarnings.of(announcer.report(), announcer.address);
+  }
+
+  /** Returns the definition and the owner of the registration with this ID. */
+  synchronized Optional<RegistrationFile.Entry> definition(String id) {
+    return Optional.ofNullable(registrations.find(id)).map(one -> one.entry);
   }
 
   private void requestCommit() {
@@ -376,11 +406,6 @@ public final class LocalServices {
     return now == null ? node : now.copies().withUntagged(self, node);
   }
 
-  /** Returns a view of the current state, which may only be read under the lock. */
-  synchronized StateReport report() {
-    return announcer.report();
-  }
-
   /**
    * Returns whether the registry uses this directory and has read the tags, so that it can serve
    * requests for it.
@@ -503,17 +528,6 @@ public final class LocalServices {
     }
     drains.moveConfigured(tags.own().services());
     changed();
-  }
-
-  /** Returns the services whose tags and metadata are withheld; see {@link #signs}. */
-  synchronized List<String> undescribed() {
-    Set<String> names = new TreeSet<>();
-    for (Registration one : registrations.effective()) {
-      if (!registrations.mayDescribe(one) && !one.metadata(announcer.address).isEmpty()) {
-        names.add(one.name());
-      }
-    }
-    return List.copyOf(names);
   }
 
   /**
@@ -691,7 +705,7 @@ public final class LocalServices {
 
   /** Returns whether a previously announced service has no check result yet. */
   synchronized boolean isStarting() {
-    return report().isStarting();
+    return announcer.report().isStarting();
   }
 
   /**
@@ -711,17 +725,6 @@ public final class LocalServices {
     return announcer.problem();
   }
 
-  /** See {@link StateReport#unstableChecks}. */
-  synchronized List<Problem> unstableChecks() {
-    return report().unstableChecks();
-  }
-
-  /** Returns why the states of TTL checks would not survive a restart; empty if they would. */
-  synchronized String unsavedReports() {
-    writer.trackFailures();
-    return registrations.reports.problem();
-  }
-
   /**
    * Returns the services whose checks are ignored because another owner announces the same
    * endpoint.
@@ -730,29 +733,13 @@ public final class LocalServices {
     return tags.shadowedWithChecks();
   }
 
-  /** Returns the services that are not announced because their host names do not resolve. */
-  synchronized List<String> unresolved() {
-    return registrations.all().stream()
-        .filter(Registration::isUnresolved)
-        .map(one -> one.name() + " at " + one.service.details().address())
-        .toList();
-  }
-
-  /**
-   * Returns the services whose checks are ignored because the settings define the same service
-   * without checks.
-   */
-  synchronized List<String> withIgnoredChecks() {
-    return registrations.withIgnoredChecks();
-  }
-
   /**
    * Returns the state of the service with this ID, or of the configured service that overrides it.
    */
   public synchronized Optional<ServiceState> service(String id) {
     return Optional.ofNullable(registrations.find(id))
         .filter(one -> !one.service.isNode())
-        .map(one -> report().state(registrations.effectiveFor(one)));
+        .map(one -> announcer.report().state(registrations.effectiveFor(one)));
   }
 
   /** Returns a new limiter for work that visits all services after each change. */
@@ -767,7 +754,7 @@ public final class LocalServices {
 
   /** Returns the services in the order of their registration. */
   public synchronized List<ServiceState> services() {
-    return report().services();
+    return announcer.report().services();
   }
 
   /**
@@ -775,14 +762,14 @@ public final class LocalServices {
    * down, because the sender waits for one.
    */
   public synchronized byte[] downReasons() {
-    return DownReasons.answer(report().downReasons());
+    return DownReasons.answer(announcer.report().downReasons());
   }
 
   /**
    * Returns the drained services that exist only in the Serf agent's tags, each with its reason.
    */
   public synchronized Map<String, String> drainedWithoutChecks() {
-    return report().drainedWithoutChecks();
+    return announcer.report().drainedWithoutChecks();
   }
 
   /** Returns the checks of the node itself. */

@@ -111,8 +111,7 @@ record RecordBuilder(
                   || found.starting()
                   || tagPlan.own().starting().contains(worst.endpoint());
           boolean isDrainedAndHealthy =
-              drains.of(worst).isPresent()
-                  && worst.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
+              drains.of(worst).isPresent() && worst.checks.worst().isHealthy();
           boolean isStarting =
               (wasStarting.test(endpoint) && hasNotWorked && !isDrainedAndHealthy)
                   || isNew

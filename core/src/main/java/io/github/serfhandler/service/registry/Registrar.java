@@ -14,11 +14,9 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Registrar {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** Also the lock that guards all other fields. */
+  /** The other fields are used only in its transactions. */
   private final LocalServices services;
 
   private final Registrations registrations;
@@ -75,58 +73,54 @@ public final class Registrar {
    * @throws NotAllowedException if the service would replace one of another user
    */
   public void register(LocalService service, Owner by) {
-    register(service, by, check -> !check.options().separate());
+    services.update(() -> register(service, by, check -> !check.options().separate()));
   }
 
   private void register(LocalService service, Owner by, Predicate<CheckSpec> isInRequest) {
-    synchronized (services) {
-      registrations.requireMayRegister(service, by);
-      registrations.requireChangeable(service.id(), "change");
-      List<Registration> leaving = new RecordAdmission(registrations, tags).admit(service, by);
-      if (registrations.isFullFor(service, by)
-          && registrations.isExactlyFull()
-          && leaving.isEmpty()) {
-        evictForCount(service, by);
-      }
-      registrations.requireFreeSlot(service, by, leaving.size());
-      leaving.forEach(one -> evict(one.id(), service, "its owner uses the most space"));
-      evictForSize(service, by);
-      Optional<Registration> old = tags.announced(service.id());
-      boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
-      String endpoint = registrations.resolved(service).toString();
-      // The tags may still show the state of a deregistered service, or of another user's.
-      boolean isLeftOver =
-          tags.own().services().contains(endpoint)
-              && (registrations.index().at(endpoint).isEmpty()
-                  || registrations.isTakeover(service, by));
-      List<Registration> replaced = registrations.replacedBy(service, by);
-      Registration added = registrations.register(service, by, isUnverified);
-      added.hasStaleTagEntry = isLeftOver;
-      if (!isLeftOver) {
-        announcer.adopt(added);
-      }
-      registrations.checks.applyInitialStatus(added, isInRequest);
-      if (tags.isShadowed(added) && !service.checks().isEmpty()) {
-        LOG.log(
-            Level.WARNING,
-            "the checks of %s are ignored: it was registered without a token, and the Serf agent's configuration already announces it; remove it from the tag svc there, add it to services in the settings, or set api.token"
-                .formatted(added));
-      }
-      old.ifPresent(before -> drains.move(before.endpoint(), added));
-      replaced.forEach(before -> drains.rename(before, added));
-      if (added.isContainer()) {
-        drains.resume(added);
-      }
-      services.changedByRequest();
-      registrations.reports.save(added);
+    registrations.requireMayRegister(service, by);
+    registrations.requireChangeable(service.id(), "change");
+    List<Registration> leaving = new RecordAdmission(registrations, tags).admit(service, by);
+    if (registrations.isFullFor(service, by)
+        && registrations.isExactlyFull()
+        && leaving.isEmpty()) {
+      evictForCount(service, by);
     }
+    registrations.requireFreeSlot(service, by, leaving.size());
+    leaving.forEach(one -> evict(one.id(), service, "its owner uses the most space"));
+    evictForSize(service, by);
+    Optional<Registration> old = tags.announced(service.id());
+    boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
+    String endpoint = registrations.resolved(service).toString();
+    // The tags may still show the state of a deregistered service, or of another user's.
+    boolean isLeftOver =
+        tags.own().services().contains(endpoint)
+            && (registrations.index().at(endpoint).isEmpty()
+                || registrations.isTakeover(service, by));
+    List<Registration> replaced = registrations.replacedBy(service, by);
+    Registration added = registrations.register(service, by, isUnverified);
+    added.hasStaleTagEntry = isLeftOver;
+    if (!isLeftOver) {
+      announcer.adopt(added);
+    }
+    registrations.checks.applyInitialStatus(added, isInRequest);
+    if (tags.isShadowed(added) && !service.checks().isEmpty()) {
+      LOG.log(
+          Level.WARNING,
+          "the checks of %s are ignored: it was registered without a token, and the Serf agent's configuration already announces it; remove it from the tag svc there, add it to services in the settings, or set api.token"
+              .formatted(added));
+    }
+    old.ifPresent(before -> drains.move(before.endpoint(), added));
+    replaced.forEach(before -> drains.rename(before, added));
+    if (added.isContainer()) {
+      drains.resume(added);
+    }
+    services.changedByRequest();
+    registrations.reports.save(added);
   }
 
   /** Requires that all services of one container fit into the containers' part of the record. */
   public void requireSpaceForContainer(List<LocalService> wanted) {
-    synchronized (services) {
-      new RecordAdmission(registrations, tags).admitContainer(wanted);
-    }
+    services.update(() -> new RecordAdmission(registrations, tags).admitContainer(wanted));
   }
 
   /**
@@ -137,54 +131,56 @@ public final class Registrar {
    *     restart of the engine. That container is deregistered, and keeps its drain
    */
   public boolean registerContainer(LocalService wanted, boolean ownsPort) {
-    synchronized (services) {
-      LocalService service = withSeparateChecks(wanted, Owner.DOCKER);
-      Registration old = registrations.find(service.id());
-      if (old != null && old.isContainer() && old.service.equals(service)) {
-        return false;
-      }
-      for (Registration other : registrations.at(registrations.resolved(service).toString())) {
-        if (ownsPort && !other.equals(old) && other.service.isUdp() == service.isUdp()) {
-          boolean unused = deregisterContainer(other.id());
-        }
-      }
-      List<Registration> replaced = registrations.replacedBy(service, Owner.DOCKER);
-      register(service, Owner.DOCKER);
-      replaced.stream()
-          .filter(one -> !one.isContainer())
-          .forEach(one -> logEviction(one, service, "a container has the same ID or address"));
-      return true;
-    }
+    return services.compute(
+        () -> {
+          LocalService service = withSeparateChecks(wanted, Owner.DOCKER);
+          Registration old = registrations.find(service.id());
+          if (old != null && old.isContainer() && old.service.equals(service)) {
+            return false;
+          }
+          for (Registration other : registrations.at(registrations.resolved(service).toString())) {
+            if (ownsPort && !other.equals(old) && other.service.isUdp() == service.isUdp()) {
+              boolean unused = deregisterContainer(other.id());
+            }
+          }
+          List<Registration> replaced = registrations.replacedBy(service, Owner.DOCKER);
+          register(service, Owner.DOCKER);
+          replaced.stream()
+              .filter(one -> !one.isContainer())
+              .forEach(one -> logEviction(one, service, "a container has the same ID or address"));
+          return true;
+        });
   }
 
   /** Passes the drain of a renamed container's service to its new ID, which is one of these. */
   public void passDrain(String id, Set<String> newIds) {
-    synchronized (services) {
-      Registration old = registrations.find(id);
-      if (old != null && !newIds.contains(id)) {
-        registrations.at(old.endpoint()).stream()
-            .filter(one -> newIds.contains(one.id()) && one.service.isUdp() == old.service.isUdp())
-            .forEach(one -> drains.rename(old, one));
-      }
-    }
+    services.update(
+        () -> {
+          Registration old = registrations.find(id);
+          if (old != null && !newIds.contains(id)) {
+            registrations.at(old.endpoint()).stream()
+                .filter(
+                    one -> newIds.contains(one.id()) && one.service.isUdp() == old.service.isUdp())
+                .forEach(one -> drains.rename(old, one));
+          }
+        });
   }
 
   /** Returns the IDs of the services of containers. */
   public List<String> containerServices() {
-    synchronized (services) {
-      return registrations.all().stream()
-          .filter(Registration::isContainer)
-          .map(Registration::id)
-          .toList();
-    }
+    return services.checked().stream()
+        .filter(one -> one.isContainer() && !one.isNode)
+        .map(Registration::id)
+        .toList();
   }
 
   /** Removes the service of a container. Returns false if there is none with this ID. */
   public boolean deregisterContainer(String id) {
-    synchronized (services) {
-      Registration found = registrations.find(id);
-      return found != null && found.isContainer() && remove(id);
-    }
+    return services.compute(
+        () -> {
+          Registration found = registrations.find(id);
+          return found != null && found.isContainer() && remove(id);
+        });
   }
 
   /** Removes the services of all containers. */
@@ -196,28 +192,31 @@ public final class Registrar {
 
   /** Notes that the container of a service has crashed, which fails a {@link HealthGate}. */
   public void crashed(String id, String reason) {
-    synchronized (services) {
-      Registration found = registrations.find(id);
-      if (found != null && drains.of(found).isEmpty()) {
-        registrations.crashes.add(found.name(), reason, services.now());
-      }
-    }
+    services.update(
+        () -> {
+          Registration found = registrations.find(id);
+          if (found != null && drains.of(found).isEmpty()) {
+            registrations.crashes =
+                registrations.crashes.with(found.name(), reason, services.now());
+          }
+        });
   }
 
   /** Returns a service with the checks that were registered separately for the same ID. */
   public LocalService withSeparateChecks(LocalService service, Owner by) {
-    synchronized (services) {
-      Registration old = registrations.find(service.id());
-      List<CheckSpec> checks = new ArrayList<>(service.checks());
-      List<CheckSpec> inherited =
-          old != null && old.passesStateTo(by) ? old.service.checks() : List.of();
-      for (CheckSpec check : inherited) {
-        if (check.options().separate() && !service.hasCheck(check.id())) {
-          checks.add(check);
-        }
-      }
-      return service.with(checks);
-    }
+    return services.compute(
+        () -> {
+          Registration old = registrations.find(service.id());
+          List<CheckSpec> checks = new ArrayList<>(service.checks());
+          List<CheckSpec> inherited =
+              old != null && old.passesStateTo(by) ? old.service.checks() : List.of();
+          for (CheckSpec check : inherited) {
+            if (check.options().separate() && !service.hasCheck(check.id())) {
+              checks.add(check);
+            }
+          }
+          return service.with(checks);
+        });
   }
 
   /**
@@ -274,14 +273,12 @@ public final class Registrar {
    * empty if they are unknown because the Serf agent has not responded yet.
    */
   public Optional<Set<String>> ownProducts() {
-    synchronized (services) {
-      return tags.products();
-    }
+    return services.compute(tags::products);
   }
 
   /**
    * Removes services that were registered for foreign products before the node's products were
-   * known. The caller must hold the lock.
+   * known. Call it in a transaction.
    */
   void verify() {
     Set<String> products = ownProducts().orElse(Set.of());
@@ -309,34 +306,24 @@ public final class Registrar {
    * @param hasToken whether the API has a token
    */
   public void forgetOwners(boolean hasUsers, boolean hasToken) {
-    synchronized (services) {
-      registrations.forgetOwners(hasUsers, hasToken);
-    }
+    services.update(() -> registrations.forgetOwners(hasUsers, hasToken));
   }
 
   /**
-   * Returns the host names of the services that registered a name instead of an IP address, by
-   * service ID.
+   * Returns the services that have a host name instead of an IP address.
+   *
+   * @param configured true for those of definition files, false for those of the HTTP API
    */
-  public Map<String, String> hostNames() {
-    synchronized (services) {
-      Map<String, String> names = new TreeMap<>();
-      for (Registration one : registrations.all()) {
-        String host = one.service.hostName();
-        if (!host.isEmpty() && !one.service.configured()) {
-          names.put(one.id(), host);
-        }
-      }
-      return names;
-    }
+  public List<LocalService> withHostNames(boolean configured) {
+    return services.checked().stream()
+        .map(one -> one.service)
+        .filter(service -> service.configured() == configured && !service.hostName().isEmpty())
+        .toList();
   }
 
   /** Returns the owner of a service; {@link Owner#ANYBODY} if the ID is unknown. */
   public Owner ownerOf(String id) {
-    synchronized (services) {
-      Registration found = registrations.find(id);
-      return found == null ? Owner.ANYBODY : found.owner();
-    }
+    return services.definition(id).map(RegistrationFile.Entry::owner).orElse(Owner.ANYBODY);
   }
 
   /**
@@ -347,27 +334,28 @@ public final class Registrar {
    */
   public void move(
       String id, String host, @Nullable InetAddress address, Predicate<LocalService> isAllowed) {
-    synchronized (services) {
-      Registration old = registrations.find(id);
-      if (old == null
-          || !old.service.details().address().equals(host)
-          || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
-        return;
-      }
-      LocalService service = old.service.at(address);
-      if (old.isWithoutToken() && !isAllowed.test(service)) {
-        return;
-      }
-      Registration moved = registrations.move(old, service);
-      LOG.log(
-          Level.INFO,
-          old.isUnresolved()
-              ? "resolved the host name of %s".formatted(moved)
-              : "%s moved to %s, because its host name resolves to a new address"
-                  .formatted(old, moved));
-      drains.move(old.endpoint(), moved);
-      services.changed();
-    }
+    services.update(
+        () -> {
+          Registration old = registrations.find(id);
+          if (old == null
+              || !old.service.details().address().equals(host)
+              || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
+            return;
+          }
+          LocalService service = old.service.at(address);
+          if (old.isWithoutToken() && !isAllowed.test(service)) {
+            return;
+          }
+          Registration moved = registrations.move(old, service);
+          LOG.log(
+              Level.INFO,
+              old.isUnresolved()
+                  ? "resolved the host name of %s".formatted(moved)
+                  : "%s moved to %s, because its host name resolves to a new address"
+                      .formatted(old, moved));
+          drains.move(old.endpoint(), moved);
+          services.changed();
+        });
   }
 
   /** Calls {@link #deregister(String, Owner)} as a trusted client. */
@@ -383,43 +371,42 @@ public final class Registrar {
    * @throws NotAllowedException if another user registered the service
    */
   public boolean deregister(String id, Owner by) {
-    synchronized (services) {
-      Registration found = registrations.find(id);
-      if (found != null) {
-        Registrations.requireMayChange(found, id, by);
-      }
-      boolean isKnown = remove(id);
-      registrations.requireSaved();
-      return isKnown;
-    }
+    return services.compute(
+        () -> {
+          Registration found = registrations.find(id);
+          if (found != null) {
+            Registrations.requireMayChange(found, id, by);
+          }
+          boolean isKnown = remove(id);
+          registrations.requireSaved();
+          return isKnown;
+        });
   }
 
-  /** Removes a service, and returns false if it is unknown. */
+  /** Removes a service, and returns false if it is unknown. Call it in a transaction. */
   boolean remove(String id) {
-    synchronized (services) {
-      boolean isAnnounced = tags.announced(id).isPresent();
-      Registration removed = registrations.remove(id);
-      if (removed == null) {
-        return false;
-      }
-      String endpoint = removed.endpoint();
-      if (removed.isContainer()) {
-        drains.suspend(removed);
-      } else {
-        drains.forget(removed);
-      }
-      boolean isLast =
-          registrations.at(endpoint).stream()
-              .noneMatch(one -> one.owner().mayChange(removed.owner()));
-      if (removed.service.port() > 0 && isAnnounced && isLast) {
-        tags.forgetDown(endpoint);
-        if (drains.now().entries().contains(endpoint)) {
-          drains.change(now -> now.without(endpoint::equals));
-        }
-      }
-      services.changedByRequest();
-      return true;
+    boolean isAnnounced = tags.announced(id).isPresent();
+    Registration removed = registrations.remove(id);
+    if (removed == null) {
+      return false;
     }
+    String endpoint = removed.endpoint();
+    if (removed.isContainer()) {
+      drains.suspend(removed);
+    } else {
+      drains.forget(removed);
+    }
+    boolean isLast =
+        registrations.at(endpoint).stream()
+            .noneMatch(one -> one.owner().mayChange(removed.owner()));
+    if (removed.service.port() > 0 && isAnnounced && isLast) {
+      tags.forgetDown(endpoint);
+      if (drains.now().entries().contains(endpoint)) {
+        drains.change(now -> now.without(endpoint::equals));
+      }
+    }
+    services.changedByRequest();
+    return true;
   }
 
   /**
@@ -430,20 +417,22 @@ public final class Registrar {
    * @throws NotAllowedException if another user registered the service
    */
   public void addCheck(String serviceId, CheckSpec check, Owner by) {
-    synchronized (services) {
-      LocalService node = LocalService.node(List.of(), by);
-      Registration found = registrations.find(serviceId.isEmpty() ? node.id() : serviceId);
-      if (found == null && !serviceId.isEmpty()) {
-        throw new IllegalArgumentException("unknown service " + SafeText.quote(serviceId));
-      } else if (found != null) {
-        Registrations.requireMayChange(found, serviceId, by);
-      }
-      LocalService changed = found == null ? node : found.service;
-      List<CheckSpec> specs = new ArrayList<>(changed.checks());
-      specs.removeIf(spec -> spec.id().equals(check.id()));
-      specs.add(check.asSeparate());
-      register(changed.with(specs), found == null ? by : found.owner(), check.asSeparate()::equals);
-    }
+    services.update(
+        () -> {
+          LocalService node = LocalService.node(List.of(), by);
+          Registration found = registrations.find(serviceId.isEmpty() ? node.id() : serviceId);
+          if (found == null && !serviceId.isEmpty()) {
+            throw new IllegalArgumentException("unknown service " + SafeText.quote(serviceId));
+          } else if (found != null) {
+            Registrations.requireMayChange(found, serviceId, by);
+          }
+          LocalService changed = found == null ? node : found.service;
+          List<CheckSpec> specs = new ArrayList<>(changed.checks());
+          specs.removeIf(spec -> spec.id().equals(check.id()));
+          specs.add(check.asSeparate());
+          register(
+              changed.with(specs), found == null ? by : found.owner(), check.asSeparate()::equals);
+        });
   }
 
   /**
@@ -453,20 +442,21 @@ public final class Registrar {
    * @throws NotAllowedException if the check belongs to another user
    */
   public boolean removeCheck(String checkId, Owner by) {
-    synchronized (services) {
-      List<Registration> found = registrations.withCheck(checkId, by);
-      for (Registration one : found) {
-        List<CheckSpec> specs = new ArrayList<>(one.service.checks());
-        specs.removeIf(spec -> spec.id().equals(checkId));
-        if (one.service.isNode() && specs.isEmpty()) {
-          boolean unused = deregister(one.id());
-        } else {
-          register(one.service.with(specs), one.owner(), any -> false);
-        }
-      }
-      registrations.requireSaved();
-      return !found.isEmpty();
-    }
+    return services.compute(
+        () -> {
+          List<Registration> found = registrations.withCheck(checkId, by);
+          for (Registration one : found) {
+            List<CheckSpec> specs = new ArrayList<>(one.service.checks());
+            specs.removeIf(spec -> spec.id().equals(checkId));
+            if (one.service.isNode() && specs.isEmpty()) {
+              boolean unused = deregister(one.id());
+            } else {
+              register(one.service.with(specs), one.owner(), any -> false);
+            }
+          }
+          registrations.requireSaved();
+          return !found.isEmpty();
+        });
   }
 
   /**
@@ -474,10 +464,11 @@ public final class Registrar {
    * TTLs.
    */
   public void startAcceptingReports() {
-    synchronized (services) {
-      registrations.checks.restartTtls();
-      services.changed();
-    }
+    services.update(
+        () -> {
+          registrations.checks.restartTtls();
+          services.changed();
+        });
   }
 
   /**
@@ -488,15 +479,16 @@ public final class Registrar {
    * @return false if the check is unknown
    */
   public boolean suspendTtl(String checkId, HealthStatus status) {
-    synchronized (services) {
-      CheckResult result = CheckResult.reported(status, "the status was copied from Consul");
-      List<Registration> owners = registrations.withCheck(checkId, Owner.OPERATOR);
-      owners.forEach(
-          one -> registrations.checks.suspendTtl(one, checkId, result, Duration.ofDays(1)));
-      services.changedByRequest();
-      owners.forEach(registrations.reports::save);
-      return !owners.isEmpty();
-    }
+    return services.compute(
+        () -> {
+          CheckResult result = CheckResult.reported(status, "the status was copied from Consul");
+          List<Registration> owners = registrations.withCheck(checkId, Owner.OPERATOR);
+          owners.forEach(
+              one -> registrations.checks.suspendTtl(one, checkId, result, Duration.ofDays(1)));
+          services.changedByRequest();
+          owners.forEach(registrations.reports::save);
+          return !owners.isEmpty();
+        });
   }
 
   /**
@@ -516,24 +508,25 @@ public final class Registrar {
    *     it
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {
-    synchronized (services) {
-      boolean isChanged = false;
-      List<Registration> owners = registrations.withCheck(checkId, by);
-      if (owners.isEmpty()) {
-        return false;
-      }
-      // Another service may have a check of another kind with this ID.
-      List<Registration> reporting =
-          owners.stream().filter(one -> one.service.hasTtlCheck(checkId)).toList();
-      for (Registration one : reporting.isEmpty() ? owners : reporting) {
-        isChanged |=
-            registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
-      }
-      if (isChanged) {
-        services.changedByRequest();
-      }
-      reporting.forEach(registrations.reports::save);
-      return true;
-    }
+    return services.compute(
+        () -> {
+          boolean isChanged = false;
+          List<Registration> owners = registrations.withCheck(checkId, by);
+          if (owners.isEmpty()) {
+            return false;
+          }
+          // Another service may have a check of another kind with this ID.
+          List<Registration> reporting =
+              owners.stream().filter(one -> one.service.hasTtlCheck(checkId)).toList();
+          for (Registration one : reporting.isEmpty() ? owners : reporting) {
+            isChanged |=
+                registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
+          }
+          if (isChanged) {
+            services.changedByRequest();
+          }
+          reporting.forEach(registrations.reports::save);
+          return true;
+        });
   }
 }

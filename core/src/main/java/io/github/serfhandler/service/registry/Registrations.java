@@ -77,7 +77,7 @@ final class Registrations {
   /** The states of the TTL checks on disk. */
   final SavedReports reports;
 
-  final Crashes crashes = new Crashes();
+  Crashes crashes = Crashes.NONE;
 
   private List<String> products = List.of();
   private boolean isSigning;

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class RegistryCommit implements RegistryWriter.Part {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  private final Object lock;
+  private final LocalServices registry;
   private final Registrations registrations;
   private final Drains drains;
 
@@ -43,8 +43,8 @@ final class RegistryCommit implements RegistryWriter.Part {
   private Runnable requireSynced = () -> {};
   private boolean isRecovered;
 
-  RegistryCommit(Object lock, Registrations registrations, Drains drains) {
-    this.lock = lock;
+  RegistryCommit(LocalServices registry, Registrations registrations, Drains drains) {
+    this.registry = registry;
     this.registrations = registrations;
     this.drains = drains;
   }
@@ -88,9 +88,7 @@ final class RegistryCommit implements RegistryWriter.Part {
         write(registered, drained);
       } catch (RuntimeException e) {
         if (hasChanges) {
-          synchronized (lock) {
-            registrations.writeFailed();
-          }
+          registry.update(registrations::writeFailed);
         }
         throw e;
       }

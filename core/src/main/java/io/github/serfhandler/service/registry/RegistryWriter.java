@@ -37,8 +37,8 @@ final class RegistryWriter {
   /** A request that waits until the parts that it has changed are saved. */
   private record Waiter(Set<Part> parts, CompletableFuture<@Nullable Void> saved) {}
 
-  /** The registry, whose lock guards all mutable fields. */
-  private final Object lock;
+  /** The mutable fields are used only in its transactions. */
+  private final LocalServices registry;
 
   private final BackgroundWriter writer = new BackgroundWriter("services", this::write, LOG);
   private final Set<Part> changed = new LinkedHashSet<>();
@@ -48,8 +48,8 @@ final class RegistryWriter {
   /** The parts that the change in {@link #saving} has touched so far; null outside that call. */
   private @Nullable Set<Part> touched;
 
-  RegistryWriter(Object lock) {
-    this.lock = lock;
+  RegistryWriter(LocalServices registry) {
+    this.registry = registry;
   }
 
   /** Saves later changes in the background. Until then, only the methods that wait save them. */
@@ -80,7 +80,7 @@ final class RegistryWriter {
     failedWrites.fire();
   }
 
-  /** Marks a part as changed. The caller must hold the registry's lock. */
+  /** Marks a part as changed. Call it in a transaction of the registry. */
   void changed(Part part) {
     if (touched != null) {
       touched.add(part);
@@ -98,21 +98,9 @@ final class RegistryWriter {
    */
   CompletableFuture<@Nullable Void> saving(Runnable change) {
     Waiter waiter = new Waiter(new LinkedHashSet<>(), new CompletableFuture<>());
-    synchronized (lock) {
-      touched = waiter.parts;
-      try {
-        change.run();
-      } finally {
-        touched = null;
-        if (!waiter.parts.isEmpty() && writer.isStarted()) {
-          writer.request();
-        }
-      }
-      if (waiter.parts.isEmpty()) {
-        return CompletableFuture.completedFuture(null);
-      }
-      waiters.removeIf(one -> one.saved.isDone());
-      waiters.add(waiter);
+    registry.update(() -> apply(change, waiter));
+    if (waiter.parts.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
     }
     if (!writer.isStarted()) {
       writer.flush();
@@ -120,13 +108,27 @@ final class RegistryWriter {
     return waiter.saved;
   }
 
+  private void apply(Runnable change, Waiter waiter) {
+    touched = waiter.parts;
+    try {
+      change.run();
+    } finally {
+      touched = null;
+      if (!waiter.parts.isEmpty() && writer.isStarted()) {
+        writer.request();
+      }
+    }
+    if (!waiter.parts.isEmpty()) {
+      waiters.removeIf(one -> one.saved.isDone());
+      waiters.add(waiter);
+    }
+  }
+
   /** Saves these parts and all changed ones on the calling thread. Failures are only logged. */
   void flush(Part... parts) {
     writer.exclusively(
         () -> {
-          synchronized (lock) {
-            changed.addAll(List.of(parts));
-          }
+          registry.update(() -> changed.addAll(List.of(parts)));
           write();
         });
   }
@@ -143,13 +145,14 @@ final class RegistryWriter {
 
   private void write() {
     Map<Part, Runnable> writes = new LinkedHashMap<>();
-    List<Waiter> waiting;
-    synchronized (lock) {
-      changed.forEach(part -> writes.put(part, part.prepareWrite()));
-      changed.clear();
-      waiting = List.copyOf(waiters);
-      waiters.clear();
-    }
+    List<Waiter> waiting = new ArrayList<>();
+    registry.update(
+        () -> {
+          changed.forEach(part -> writes.put(part, part.prepareWrite()));
+          changed.clear();
+          waiting.addAll(waiters);
+          waiters.clear();
+        });
     Map<Part, RuntimeException> failures = new HashMap<>();
     writes.forEach(
         (part, write) -> {

@@ -1,7 +1,6 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.catalog.Instance;
-import io.github.serfhandler.service.check.HealthStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,7 @@ final class RoleWatch {
       List<Instance> peers = healthyPeers.apply(one);
       List<Instance> before = activePeers.getOrDefault(one.id(), List.of());
       next.put(one.id(), peers);
-      boolean isActive = one.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
+      boolean isActive = one.checks.worst().isHealthy();
       if (isActive ? !before.containsAll(peers) : peers.isEmpty() && !before.isEmpty()) {
         one.checks.all().forEach(check -> check.expectSwitch(now));
       }

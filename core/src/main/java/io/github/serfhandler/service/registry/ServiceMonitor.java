@@ -387,7 +387,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
               .because(failure.get()));
     }
     found.addAll(services.recordProblems());
-    for (String service : services.undescribed()) {
+    RegistryWarnings warnings = services.warnings();
+    for (String service : warnings.undescribed()) {
       found.add(
           Problem.warning(
                   ProblemCode.METADATA_NOT_PUBLISHED,
@@ -397,7 +398,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                       + " api.token, or write them in the settings (services)")
               .naming(service));
     }
-    String unsaved = services.unsavedReports();
+    String unsaved = warnings.unsavedReports();
     if (!unsaved.isEmpty()) {
       found.add(
           Problem.warning(
@@ -415,7 +416,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                   "registered without a token, and also announced by the Serf agent's configuration")
               .fix("remove it from the tag svc there, or set api.token"));
     }
-    List<String> unchecked = services.withIgnoredChecks();
+    List<String> unchecked = warnings.withIgnoredChecks();
     if (!unchecked.isEmpty()) {
       found.add(
           Problem.warning(
@@ -425,7 +426,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                   "the application registered them, but the settings define the service without checks")
               .fix("add the checks to the settings, or remove the service from the settings"));
     }
-    List<String> unresolved = services.unresolved();
+    List<String> unresolved = warnings.unresolved();
     if (!unresolved.isEmpty()) {
       found.add(
           Problem.warning(
@@ -459,7 +460,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                             : checks.size() + " checks cannot run")
                     .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
                     .fix("list the affected services: serf-handler checks")));
-    found.addAll(services.unstableChecks());
+    found.addAll(warnings.unstableChecks());
     warningNote(services, Instant.now()).ifPresent(found::add);
     return found;
   }

@@ -87,7 +87,7 @@ record SharedAddress(
               .filter(
                   one ->
                       one.equals(last)
-                          || one.checks.worst().compareTo(HealthStatus.WARNING) <= 0
+                          || one.checks.worst().isHealthy()
                           || failsTogether(one.service, last.service))
               .toList();
       return new SharedAddress(all, stateOf(last, states), last, described);

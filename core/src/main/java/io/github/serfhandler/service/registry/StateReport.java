@@ -105,7 +105,7 @@ record StateReport(
             .filter(other -> Objects.equals(other.service.addr(), service.addr()))
             .filter(
                 other -> other.service.isActiveStandby() && other.owner().mayChange(one.owner()))
-            .anyMatch(other -> other.checks.worst().compareTo(HealthStatus.WARNING) <= 0);
+            .anyMatch(other -> other.checks.worst().isHealthy());
   }
 
   /** Returns one warning for each healthy service whose check fails mostly, or under load. */

@@ -73,10 +73,10 @@ class DefinitionResolverTest {
     resolveTo();
     resolveTo("0.0.0.0");
     assertThat(announced()).isEmpty();
-    assertThat(services.unresolved()).containsExactly("shop/db at db.test");
+    assertThat(services.warnings().unresolved()).containsExactly("shop/db at db.test");
     resolveTo("192.0.2.7");
     assertThat(announced()).containsExactly("192.0.2.7");
-    assertThat(services.unresolved()).isEmpty();
+    assertThat(services.warnings().unresolved()).isEmpty();
   }
 
   @Test

@@ -555,8 +555,8 @@ class FailOpenPolicyTest {
     HealthGate gate = HealthGate.ofCurrentState(services);
     gate.begin();
     become(CRITICAL);
-    assertThat(gate.result().reason()).contains(ENDPOINT + " is unhealthy");
+    assertThat(gate.result(/* isUsed= */ true).reason()).contains(ENDPOINT + " is unhealthy");
     peer(HEALTHY);
-    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
   }
 }

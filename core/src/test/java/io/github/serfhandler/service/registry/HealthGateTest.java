@@ -59,13 +59,13 @@ class HealthGateTest {
     clock.advance(Duration.ofMillis(1));
     HealthGate proof = HealthGate.ofCurrentState(services);
     proof.begin();
-    assertThat(proof.result().reason())
+    assertThat(proof.result(/* isUsed= */ true).reason())
         .isEqualTo("the check http of shop/web:8080 has not passed yet");
     assertThat(run(0, FAILS)).isEqualTo(1);
-    assertThat(proof.result())
+    assertThat(proof.result(/* isUsed= */ true))
         .isEqualTo(new HealthGate.Result(false, "shop/web:8080 is unhealthy: 500", "shop/web"));
     run(1, PASSES);
-    assertThat(proof.result().reason()).isEmpty();
+    assertThat(proof.result(/* isUsed= */ true).reason()).isEmpty();
   }
 
   @Test
@@ -77,7 +77,7 @@ class HealthGateTest {
     for (int i = 0; i < 3; i++) {
       run(3, FAILS);
     }
-    assertThat(proof.result().isFailure()).isTrue();
+    assertThat(proof.result(/* isUsed= */ true).isFailure()).isTrue();
   }
 
   @Test
@@ -86,12 +86,12 @@ class HealthGateTest {
     HealthGate proof = HealthGate.ofCurrentState(services);
     proof.begin();
     run(0, FAILS);
-    assertThat(proof.result().reason()).isEmpty();
+    assertThat(proof.result(/* isUsed= */ true).reason()).isEmpty();
     HealthGate all = new HealthGate(services, Set.of(), Map.of());
     all.begin();
-    assertThat(all.result().reason()).contains("is unhealthy");
+    assertThat(all.result(/* isUsed= */ true).reason()).contains("is unhealthy");
     services.drainer().drain("shop/web");
-    assertThat(all.result().reason()).isEmpty();
+    assertThat(all.result(/* isUsed= */ true).reason()).isEmpty();
   }
 
   @Test
@@ -102,7 +102,7 @@ class HealthGateTest {
       proof.begin();
       run(0, FAILS);
       run(1, PASSES);
-      assertThat(proof.result().reason()).isEmpty();
+      assertThat(proof.result(/* isUsed= */ true).reason()).isEmpty();
     }
   }
 
@@ -118,7 +118,7 @@ class HealthGateTest {
     HealthGate.Result last = HealthGate.Result.HEALTHY;
     for (int i = 0; i < seconds && !last.isFailure(); i++) {
       run(1, result);
-      last = gate.result();
+      last = gate.result(/* isUsed= */ true);
     }
     return last;
   }
@@ -144,7 +144,7 @@ class HealthGateTest {
     deregister();
     assertThat(poll(gate, 40, PASSES)).isEqualTo(MISSING);
     startWithTtl(8081);
-    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
     assertThat(gate.isChecked()).isTrue();
   }
 
@@ -163,9 +163,9 @@ class HealthGateTest {
     services.registrar().register(web(8081));
     HealthGate gate = begin();
     deregister();
-    assertThat(gate.result().reason()).contains("1 of 2");
+    assertThat(gate.result(/* isUsed= */ true).reason()).contains("1 of 2");
     services.registrar().register(web(8082));
-    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
     assertThat(gate.isChecked()).isFalse();
   }
 
@@ -177,7 +177,7 @@ class HealthGateTest {
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     assertThat(poll(gate, 1, PASSES).service()).isEqualTo("shop/db");
     services.adopt(both);
-    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
   }
 
   @Test
@@ -195,7 +195,7 @@ class HealthGateTest {
     HealthGate gate = begin();
     assertThat(poll(gate, 5, PASSES).reason()).isNotEmpty();
     startWithTtl(8082);
-    assertThat(gate.result().reason()).isEmpty();
+    assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
     assertThat(HealthGate.ofCurrentState(services).baseline()).containsEntry("shop/web", 1);
   }
 
@@ -260,7 +260,7 @@ class HealthGateTest {
     services.drainer().drain("shop/web");
     assertThat(poll(gate, 3, isHealthy ? PASSES : REFUSED).isFailure()).isFalse();
     deregister();
-    assertThat(gate.result().reason().isEmpty()).isEqualTo(isHealthy);
+    assertThat(gate.result(/* isUsed= */ true).reason().isEmpty()).isEqualTo(isHealthy);
   }
 
   @Test
@@ -273,6 +273,6 @@ class HealthGateTest {
     assertThat(poll(gate, 1, PASSES).reason()).isEmpty();
     gate.rolledBack();
     gate.begin();
-    assertThat(gate.result()).isEqualTo(MISSING);
+    assertThat(gate.result(/* isUsed= */ true)).isEqualTo(MISSING);
   }
 }

@@ -1089,11 +1089,14 @@ class LocalServicesTest {
     services.adopt(EMPTY.with("products", "shop"));
     services.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
     services.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)));
-    assertThat(services.withIgnoredChecks()).isEmpty();
+    assertThat(services.warnings().withIgnoredChecks()).isEmpty();
     services.configure(List.of(configured(80)));
-    assertThat(services.withIgnoredChecks()).singleElement().asString().endsWith("web:80");
+    assertThat(services.warnings().withIgnoredChecks())
+        .singleElement()
+        .asString()
+        .endsWith("web:80");
     services.configure(List.of(web(80, ttl("c", TTL, Duration.ZERO)).asConfigured()));
-    assertThat(services.withIgnoredChecks()).isEmpty();
+    assertThat(services.warnings().withIgnoredChecks()).isEmpty();
   }
 
   /**

@@ -72,7 +72,7 @@ class MaskedOutputTest {
       shown.add(services.status(/* hasValues= */ false));
       shown.add(services.lastStatus());
       shown.add(new String(services.downReasons(), UTF_8));
-      shown.add(proof.result().reason());
+      shown.add(proof.result(/* isUsed= */ true).reason());
 
       assertThat(String.join("\n", shown)).contains("slow", "***").doesNotContain("Zq7");
       assertThat(services.status(/* hasValues= */ true)).contains("Zq7");

@@ -507,7 +507,7 @@ class MetadataPublisherTest {
     unused = signing.step();
     unused = signing.step();
     assertThat(sent).isEmpty();
-    assertThat(signing.services.undescribed()).containsExactly("shop/web");
+    assertThat(signing.services.warnings().undescribed()).containsExactly("shop/web");
 
     signing
         .services

@@ -152,17 +152,17 @@ class OverloadedChecksTest {
   @Test
   void anOverloadedInstanceGetsOnlyRegularRunsAndIsReportedUntilItsRemoval() {
     outage("HHP");
-    assertThat(node.services.unstableChecks()).isEmpty();
+    assertThat(node.services.warnings().unstableChecks()).isEmpty();
     failAfterNextRun("H");
     node.isSuspected = true;
     node.run(20);
-    assertThat(node.services.unstableChecks())
+    assertThat(node.services.warnings().unstableChecks())
         .singleElement()
         .returns(ProblemCode.CHECK_OVERLOADED, Problem::code)
         .returns("shop/web", Problem::about);
     assertThat(node.untilChange()).isEqualTo(12_000);
     assertThat(node.runs).isEqualTo(3);
-    assertThat(node.services.unstableChecks()).isEmpty();
+    assertThat(node.services.warnings().unstableChecks()).isEmpty();
   }
 
   @Test

@@ -64,7 +64,7 @@ class RoleWatchTest {
     node.run(1);
     node.respond("FP");
     assertThat(node.untilChange()).isEqualTo(9000);
-    assertThat(gate.result().isFailure()).isFalse();
+    assertThat(gate.result(/* isUsed= */ true).isFailure()).isFalse();
     assertThat(node.untilChange()).isEqualTo(2000);
   }
 }

@@ -276,11 +276,11 @@ class SavedReportsTest {
           .contains(file.toString());
     }
     assertThat(status()).isEqualTo(CRITICAL);
-    assertThat(services.unsavedReports()).contains(file.toString());
+    assertThat(services.warnings().unsavedReports()).contains(file.toString());
     Files.delete(obstacle);
     Files.delete(file);
     services.refresh();
-    assertThat(services.unsavedReports()).isEmpty();
+    assertThat(services.warnings().unsavedReports()).isEmpty();
     restart();
     assertThat(status()).isEqualTo(CRITICAL);
   }

@@ -96,7 +96,7 @@ class SuspicionTest {
     node.respond(response);
     for (int i = 0; i < seconds; i++) {
       node.run(1);
-      assertThat(gate.result().isFailure()).isFalse();
+      assertThat(gate.result(/* isUsed= */ true).isFailure()).isFalse();
     }
   }
 
@@ -105,7 +105,7 @@ class SuspicionTest {
     HealthGate gate = failDuringAnUpdate();
     assertWaits(gate, "F", 3);
     assertWaits(gate, "P", 3);
-    assertThat(gate.result()).isEqualTo(HealthGate.Result.HEALTHY);
+    assertThat(gate.result(/* isUsed= */ true)).isEqualTo(HealthGate.Result.HEALTHY);
   }
 
   @Test
@@ -117,13 +117,13 @@ class SuspicionTest {
     assertWaits(gate, "R", 25);
     node.services.checkLoop().seePort(web, /* isOpen= */ true);
     assertWaits(gate, "P", 1);
-    assertThat(gate.result()).isEqualTo(HealthGate.Result.HEALTHY);
+    assertThat(gate.result(/* isUsed= */ true)).isEqualTo(HealthGate.Result.HEALTHY);
   }
 
   @Test
   void lastingErrorsFailTheHealthGate() {
     HealthGate gate = failDuringAnUpdate();
     node.run(4);
-    assertThat(gate.result().isFailure()).isTrue();
+    assertThat(gate.result(/* isUsed= */ true).isFailure()).isTrue();
   }
 }

@@ -36,7 +36,7 @@ class UnstableCheckTest {
     for (int i = 0; i < 200; i++) {
       node.run(1);
       boolean wasReported = isReported;
-      isReported = !node.services.unstableChecks().isEmpty();
+      isReported = !node.services.warnings().unstableChecks().isEmpty();
       assertThat(wasReported && !isReported).as("the warning flaps").isFalse();
     }
     assertThat(isReported).isEqualTo(expected);
@@ -51,7 +51,7 @@ class UnstableCheckTest {
 
   @Test
   void namesTheServiceAndMasksTheOutput() {
-    assertThat(unstable().services.unstableChecks())
+    assertThat(unstable().services.warnings().unstableChecks())
         .singleElement()
         .returns(ProblemCode.CHECK_UNSTABLE, Problem::code)
         .returns("shop/web", Problem::about)
@@ -65,14 +65,14 @@ class UnstableCheckTest {
     CheckedNode node = unstable();
     node.respond("P");
     node.run(60);
-    assertThat(node.services.unstableChecks()).isEmpty();
+    assertThat(node.services.warnings().unstableChecks()).isEmpty();
   }
 
   @Test
   void aDrainEndsTheWarning() {
     CheckedNode node = unstable();
     node.services.drainer().drain("shop/web");
-    assertThat(node.services.unstableChecks()).isEmpty();
+    assertThat(node.services.warnings().unstableChecks()).isEmpty();
   }
 
   @Test
@@ -87,7 +87,7 @@ class UnstableCheckTest {
         Duration.ZERO,
         () -> {
           services.changes.track();
-          runs.add(services.unstableChecks());
+          runs.add(services.warnings().unstableChecks());
         });
 
     for (int result : "PPPFFPFFPFFP".chars().toArray()) {
