@@ -2,9 +2,7 @@ package io.github.serfhandler.catalog;
 
 import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
-import java.util.Optional;
 
 /**
  * The properties of an instance's health checks that other nodes need, apart from its state.
@@ -54,13 +52,9 @@ public record CheckProfile(boolean isUdp, int detectionSeconds, boolean isStandb
             : 0;
     CheckProfile profile =
         new CheckProfile(
-            isSet(content, UDP),
+            Listing.isSet(content, UDP),
             seconds < 0 || seconds > MAX_DETECTION_SECONDS ? 0 : seconds,
-            isSet(content, STANDBY));
+            Listing.isSet(content, STANDBY));
     return profile.isEmpty() ? NONE : profile;
-  }
-
-  private static boolean isSet(JsonObject content, String name) {
-    return content.member(name).equals(Optional.of(JsonValue.of(true)));
   }
 }

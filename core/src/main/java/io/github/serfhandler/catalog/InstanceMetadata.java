@@ -6,6 +6,7 @@ import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import java.util.Collections;
 import java.util.List;
@@ -45,7 +46,11 @@ public record InstanceMetadata(
   private static final int MAX_WEIGHT = 65_535;
 
   /** An additional endpoint of a service: a host name or IP address, and a port. Immutable. */
-  public record TaggedAddress(String address, int port) {}
+  public record TaggedAddress(String address, int port) {
+    private JsonObject json() {
+      return JsonObject.builder().put("address", address).put("port", port).build();
+    }
+  }
 
   /**
    * The load-balancing weights of an instance while all checks pass and while a check warns. Weight
@@ -165,21 +170,10 @@ public record InstanceMetadata(
       content.put("tags", JsonArray.ofTexts(labels.tags()));
     }
     if (!labels.meta().isEmpty()) {
-      JsonObject.Builder values = JsonObject.builder();
-      labels.meta().forEach(values::put);
-      content.put("meta", values.build());
+      content.put("meta", Json.toObject(labels.meta(), JsonValue::of));
     }
     if (!taggedAddresses.isEmpty()) {
-      JsonObject.Builder addresses = JsonObject.builder();
-      taggedAddresses.forEach(
-          (name, tagged) ->
-              addresses.put(
-                  name,
-                  JsonObject.builder()
-                      .put("address", tagged.address())
-                      .put("port", tagged.port())
-                      .build()));
-      content.put("addresses", addresses.build());
+      content.put("addresses", Json.toObject(taggedAddresses, TaggedAddress::json));
     }
     if (hasWeights()) {
       content.put(

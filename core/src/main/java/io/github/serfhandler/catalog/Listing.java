@@ -260,7 +260,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
         : "";
   }
 
-  private static boolean isSet(JsonObject json, String name) {
+  static boolean isSet(JsonObject json, String name) {
     return json.member(name).equals(Optional.of(JsonValue.of(true)));
   }
 

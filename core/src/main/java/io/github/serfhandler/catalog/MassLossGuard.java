@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -222,10 +221,7 @@ public final class MassLossGuard {
     SortedMap<String, SortedMap<String, List<Instance>>> products =
         View.mutableCopy(view.products());
     for (Instance one : missing) {
-      View.add(
-          products.computeIfAbsent(one.source().product(), name -> new TreeMap<>()),
-          one.source().service(),
-          List.of(one));
+      View.add(products, one.source().product(), one.source().service(), List.of(one));
     }
     return new View(products, view.down(), view.retained());
   }

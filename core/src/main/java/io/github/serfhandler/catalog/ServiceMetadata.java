@@ -4,6 +4,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -96,10 +97,9 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
 
   /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
-    JsonObject.Builder values = JsonObject.builder();
-    meta.forEach(values::put);
+
     return JsonObject.builder()
-        .put("meta", values.build())
+        .put("meta", Json.toObject(meta, JsonValue::of))
         .put("tags", JsonArray.ofTexts(tags))
         .build();
   }

@@ -79,6 +79,12 @@ public record ServiceRegistration(
     this(product, service, port, DEFAULT_WEIGHT, CHECK_TCP, null);
   }
 
+  /** Returns a service with the default weight and check; a null address is that of the node. */
+  static ServiceRegistration at(
+      String product, String service, int port, @Nullable InetAddress addr) {
+    return new ServiceRegistration(product, service, port, DEFAULT_WEIGHT, CHECK_TCP, addr);
+  }
+
   /** Returns a copy with the given weight. */
   public ServiceRegistration withWeight(int share) {
     return new ServiceRegistration(

@@ -162,7 +162,7 @@ public record Snapshot(
                 .forEach(
                     (service, instances) -> {
                       if (subscription.sees(product, service)) {
-                        View.add(services, service, instances.failed());
+                        View.add(products, product, service, instances.failed());
                       }
                     }));
     return new View(products, allZones.retained());

@@ -208,9 +208,6 @@ public final class TagReader {
   }
 
   private void readDown() {
-    if (!tags.containsKey("down") && !tags.containsKey("starting")) {
-      return;
-    }
     Map<ServiceRegistration, List<Integer>> positions = positionsByEntry();
     for (String entry : ServiceRegistration.entries(list("down"))) {
       ServiceRegistration named = entry("down", entry);
@@ -236,13 +233,8 @@ public final class TagReader {
       for (int port : new int[] {0, one.port()}) {
         for (InetAddress written : Arrays.asList(null, addr)) {
           ServiceRegistration entry =
-              new ServiceRegistration(
-                  one.product(),
-                  one.service(),
-                  port,
-                  ServiceRegistration.DEFAULT_WEIGHT,
-                  ServiceRegistration.CHECK_TCP,
-                  written);
+              ServiceRegistration.at(one.product(), one.service(), port, written);
+
           List<Integer> matches = positions.get(entry);
           if (matches == null) {
             matches = new ArrayList<>(1);
@@ -307,13 +299,7 @@ public final class TagReader {
       report(tag, entry, Addresses.PORT_RULE);
       return null;
     }
-    return new ServiceRegistration(
-        product,
-        service,
-        port,
-        ServiceRegistration.DEFAULT_WEIGHT,
-        ServiceRegistration.CHECK_TCP,
-        reachable(tag, entry, addr));
+    return ServiceRegistration.at(product, service, port, reachable(tag, entry, addr));
   }
 
   /**
@@ -340,14 +326,8 @@ public final class TagReader {
 
   private void add(String product, String service, int port, @Nullable InetAddress ownAddr) {
     if (!hasDetails) {
-      add(
-          new ServiceRegistration(
-              product,
-              service,
-              port,
-              ServiceRegistration.DEFAULT_WEIGHT,
-              ServiceRegistration.CHECK_TCP,
-              ownAddr));
+      add(ServiceRegistration.at(product, service, port, ownAddr));
+
       return;
     }
     String prefix = product + "." + service + ".";

@@ -130,12 +130,7 @@ public record View(
     SortedMap<String, SortedMap<String, List<Instance>>> all = mutableCopy(products);
     down.forEach(
         (product, services) ->
-            services.forEach(
-                (service, instances) ->
-                    add(
-                        all.computeIfAbsent(product, name -> new TreeMap<>()),
-                        service,
-                        instances)));
+            services.forEach((service, instances) -> add(all, product, service, instances)));
     return new View(all, retained);
   }
 
@@ -165,7 +160,7 @@ public record View(
         if (isKept.test(verdict)) {
           kept.add(one);
         } else if (verdict.isAnnounced()) {
-          add(unused.computeIfAbsent(parts[0], any -> new TreeMap<>()), parts[1], List.of(one));
+          add(unused, parts[0], parts[1], List.of(one));
         }
       }
       Objects.requireNonNull(used.get(parts[0]))
@@ -184,10 +179,7 @@ public record View(
     }
     SortedMap<String, SortedMap<String, List<Instance>>> all = mutableCopy(products);
     for (RetainedInstance one : added) {
-      add(
-          all.computeIfAbsent(one.product(), name -> new TreeMap<>()),
-          one.service(),
-          List.of(one.instance()));
+      add(all, one.product(), one.service(), List.of(one.instance()));
     }
     return new View(all, down, added);
   }
@@ -209,10 +201,15 @@ public record View(
 
   /** Adds instances to a service of a {@link #mutableCopy}. */
   static void add(
-      SortedMap<String, List<Instance>> services, String service, List<Instance> instances) {
+      SortedMap<String, SortedMap<String, List<Instance>>> products,
+      String product,
+      String service,
+      List<Instance> instances) {
     if (instances.isEmpty()) {
       return;
     }
+    SortedMap<String, List<Instance>> services =
+        products.computeIfAbsent(product, name -> new TreeMap<>());
     List<Instance> present = services.getOrDefault(service, List.of());
     List<Instance> all = present instanceof ArrayList ? present : new ArrayList<>(present);
     all.addAll(instances);

@@ -5,6 +5,7 @@ import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.time.Duration;
@@ -86,21 +87,13 @@ final class ContainerRuns {
   ContainerRuns(StateFile file, InstantSource clock) {
     this.writer = new BackgroundWriter("containers", () -> file.write(text), LOG);
     this.clock = clock;
-    this.runs = file.read(new TreeMap<>(), ContainerRuns::parse);
-  }
-
-  private static Map<String, Run> parse(JsonValue json) {
-    Map<String, Run> saved = new TreeMap<>();
-    json.asObject().members().forEach((id, run) -> saved.put(id, Run.parse(run)));
-    return saved;
+    this.runs = file.read(new TreeMap<>(), json -> Json.toMap(json, Run::parse));
   }
 
   /** Forgets the containers that have ended, and writes the file if its content has changed. */
   void save() {
     runs.values().removeIf(run -> run.ended != 0 && !isWithin(ENDED, run.ended));
-    JsonObject.Builder json = JsonObject.builder();
-    runs.forEach((id, run) -> json.put(id, run.json()));
-    text = json.build().compact() + "\n";
+    text = Json.toObject(runs, Run::json).compact() + "\n";
     writer.request();
   }
 

@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
@@ -73,15 +74,11 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
 
   /** Returns one attribute of the reasons, such as their text, as an object for each node. */
   public JsonObject json(Function<Reason, String> attribute) {
-    JsonObject.Builder json = JsonObject.builder();
-    byNode.forEach((node, reasons) -> json.put(node, json(reasons, attribute)));
-    return json.build();
+    return Json.toObject(byNode, reasons -> json(reasons, attribute));
   }
 
   private static JsonObject json(Map<String, Reason> reasons, Function<Reason, String> attribute) {
-    JsonObject.Builder json = JsonObject.builder();
-    reasons.forEach((service, reason) -> json.put(service, attribute.apply(reason)));
-    return json.build();
+    return Json.toObject(reasons, reason -> JsonValue.of(attribute.apply(reason)));
   }
 
   /**
@@ -128,15 +125,11 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
 
   /** Parses a node's response, and returns its reasons by {@link #key}. */
   public static Map<String, Reason> parse(byte[] answer) {
-    Map<String, Reason> reasons = new TreeMap<>();
-    JsonValue.parseMessage(answer)
-        .asObject()
-        .members()
-        .forEach(
-            (service, reason) -> {
-              String text = SafeText.replace(reason.asText(), ' ');
-              reasons.put(service, LegacyReasons.readDown(SafeText.shorten(text, MAX_REASON)));
-            });
-    return reasons;
+    return Json.toMap(
+        JsonValue.parseMessage(answer),
+        reason -> {
+          String text = SafeText.replace(reason.asText(), ' ');
+          return LegacyReasons.readDown(SafeText.shorten(text, MAX_REASON));
+        });
   }
 }

@@ -99,11 +99,9 @@ public record DrainAckQuery(
    */
   public static DrainAckQuery parse(byte[] payload) {
     JsonValue query = JsonValue.parseMessage(payload);
-    List<String> services = new ArrayList<>();
-    query.required("services").asArray().forEach(service -> services.add(service.asText()));
     return new DrainAckQuery(
         query.required("node").asText(),
-        services,
+        Json.texts(query.required("services")),
         query.required("use").asBoolean(),
         Json.isTrue(query, "connections"));
   }

@@ -2,13 +2,10 @@ package io.github.serfhandler.util;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
-import java.util.zip.Inflater;
 
 /**
  * The content of a file, which is read in parts so that a very large one can stay compressed in
@@ -69,21 +66,11 @@ public final class Content implements Iterable<ByteBuffer> {
           throw new NoSuchElementException();
         }
         int index = next++;
-        return index == blocks.size() ? tail.duplicate() : inflate(blocks.get(index), part);
+        return index == blocks.size()
+            ? tail.duplicate()
+            : Deflate.expand(blocks.get(index).compressed(), part);
       }
     };
-  }
-
-  private static ByteBuffer inflate(Block block, byte[] into) {
-    Inflater inflater = new Inflater(/* nowrap= */ true);
-    try {
-      inflater.setInput(block.compressed().duplicate());
-      return ByteBuffer.wrap(into, 0, inflater.inflate(into));
-    } catch (DataFormatException e) {
-      throw new IllegalStateException("cannot decompress a block that this process compressed", e);
-    } finally {
-      inflater.end();
-    }
   }
 
   /** Collects compressed parts. Not thread-safe. */
@@ -106,24 +93,8 @@ public final class Content implements Iterable<ByteBuffer> {
       length = Math.addExact(length, count);
       for (int start = 0; start < count; start += BLOCK) {
         int size = Math.min(BLOCK, count - start);
-        blocks.add(new Block(ByteBuffer.wrap(deflate(bytes, start, size)), size));
-      }
-    }
-
-    private static byte[] deflate(byte[] bytes, int start, int size) {
-      Deflater deflater = new Deflater(Deflater.BEST_SPEED, /* nowrap= */ true);
-      try {
-        deflater.setInput(bytes, start, size);
-        deflater.finish();
-        byte[] out = new byte[BLOCK / 16];
-        int used = deflater.deflate(out);
-        while (!deflater.finished()) {
-          out = Arrays.copyOf(out, out.length * 2);
-          used += deflater.deflate(out, used, out.length - used);
-        }
-        return Arrays.copyOf(out, used);
-      } finally {
-        deflater.end();
+        byte[] block = Deflate.compress(ByteBuffer.wrap(bytes, start, size), Deflater.BEST_SPEED);
+        blocks.add(new Block(ByteBuffer.wrap(block), size));
       }
     }
 

@@ -1,5 +1,7 @@
 package io.github.serfhandler.network.api;
 
+import static io.github.serfhandler.network.api.ResponseWriter.json;
+
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -18,14 +20,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * The Consul API endpoints that describe this node, the members and the datacenters. Thread-safe.
+ *
+ * @param present returns the current catalog, or throws before the first snapshot
  */
-final class AgentEndpoints {
+record AgentEndpoints(Supplier<CatalogData> present) {
   /**
    * The Consul version reported to clients. With a newer one, clients would request features that
    * serf-handler lacks.
@@ -33,17 +36,6 @@ final class AgentEndpoints {
   private static final String CONSUL_VERSION = "1.16.0";
 
   private static final int CONSUL_PORT = 8300;
-
-  private final Supplier<CatalogData> present;
-
-  /**
-   * Creates the endpoints.
-   *
-   * @param present returns the current catalog, or throws before the first snapshot
-   */
-  AgentEndpoints(Supplier<CatalogData> present) {
-    this.present = present;
-  }
 
   void addTo(HttpServer server) {
     // Readers of the catalog, such as Prometheus, look up their datacenter here.
@@ -72,10 +64,6 @@ final class AgentEndpoints {
       Datacenter unused = now.datacenter(now.key(request.parameter("dc")));
       return json(out -> writer.write(now, out)).now();
     };
-  }
-
-  private static ServerResponse json(Consumer<Utf8Buffer> writer) {
-    return ServerResponse.of("application/json", ResponseWriter.bytes(writer));
   }
 
   private static void self(CatalogData data, Utf8Buffer out) {

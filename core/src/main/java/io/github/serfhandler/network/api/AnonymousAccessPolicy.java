@@ -26,19 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Owner} determines who may change a registration later.
  */
-final class AnonymousAccessPolicy {
+record AnonymousAccessPolicy(
+    LocalServices services, Supplier<@Nullable Snapshot> snapshot, NodeAddresses addresses) {
   private static final String TOKEN = "; set api.token, and send it in the header X-Consul-Token";
-
-  private final LocalServices services;
-  private final Supplier<@Nullable Snapshot> snapshot;
-  private final NodeAddresses addresses;
-
-  AnonymousAccessPolicy(
-      LocalServices services, Supplier<@Nullable Snapshot> snapshot, NodeAddresses addresses) {
-    this.services = services;
-    this.snapshot = snapshot;
-    this.addresses = addresses;
-  }
 
   private static HttpException forbidden(String reason, String remedy) {
     return new HttpException(403, "without api.token, " + reason + TOKEN + remedy);

@@ -26,12 +26,15 @@ import java.util.function.UnaryOperator;
 /**
  * The endpoints of Consul's catalog and health API. All of them support filters and blocking
  * queries. Thread-safe.
+ *
+ * @param present returns the current catalog, or throws before the first snapshot
+ * @param asked receives the name of each service whose instances a client requests
  */
-final class CatalogEndpoints {
-  private final Catalogs catalog;
-  private final Supplier<CatalogData> present;
-  private final ReasonQueries reasons;
-  private final Consumer<String> asked;
+record CatalogEndpoints(
+    Catalogs catalog,
+    Supplier<CatalogData> present,
+    ReasonQueries reasons,
+    Consumer<String> asked) {
 
   /** The versions of the catalog. */
   interface Catalogs {
@@ -47,23 +50,6 @@ final class CatalogEndpoints {
   /** Writes one element. */
   private interface ElementWriter<T> {
     void write(Utf8Buffer out, Datacenter datacenter, T element);
-  }
-
-  /**
-   * Creates the endpoints.
-   *
-   * @param present returns the current catalog, or throws before the first snapshot
-   * @param asked receives the name of each service whose instances a client requests
-   */
-  CatalogEndpoints(
-      Catalogs catalog,
-      Supplier<CatalogData> present,
-      ReasonQueries reasons,
-      Consumer<String> asked) {
-    this.catalog = catalog;
-    this.present = present;
-    this.reasons = reasons;
-    this.asked = asked;
   }
 
   void addTo(HttpServer server) {
@@ -188,11 +174,9 @@ final class CatalogEndpoints {
         .answer(
             query.key(),
             () ->
-                new ServerResponse(
-                    200,
-                    "application/json",
+                ResponseWriter.json(
                     headers(version.index(), query.key().cached()),
-                    ResponseWriter.bytes(out -> writer.write(query, filter, out))));
+                    out -> writer.write(query, filter, out)));
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.github.serfhandler.network.api;
 
+import static io.github.serfhandler.network.api.ConsulApi.headers;
+import static io.github.serfhandler.network.api.ResponseWriter.json;
+
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Coordinate;
@@ -19,7 +22,6 @@ import io.github.serfhandler.network.api.ReceivedEvents.Received;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -127,15 +129,6 @@ public final class ClusterEndpoints implements AutoCloseable {
         });
   }
 
-  private static ServerResponse json(Consumer<Utf8Buffer> writer) {
-    return ServerResponse.of("application/json", ResponseWriter.bytes(writer));
-  }
-
-  private static ServerResponse json(long index, Consumer<Utf8Buffer> writer) {
-    return new ServerResponse(
-        200, "application/json", ConsulApi.headers(index), ResponseWriter.bytes(writer));
-  }
-
   private CompletionStage<ServerResponse> fire(ServerRequest request) {
     for (String filter : List.of("node", "service", "tag")) {
       if (!request.parameter(filter).orElse("").isEmpty()) {
@@ -181,7 +174,7 @@ public final class ClusterEndpoints implements AutoCloseable {
         .thenApply(
             shown ->
                 json(
-                    ReceivedEvents.index(shown),
+                    headers(ReceivedEvents.index(shown)),
                     out -> ResponseWriter.list(out, shown, event -> write(out, event))));
   }
 
@@ -189,11 +182,7 @@ public final class ClusterEndpoints implements AutoCloseable {
     UserEvent event = received.event();
     out.ascii("{\"ID\":\"").ascii(received.id().toString());
     out.ascii("\",\"Name\":").quoted(event.name()).ascii(",\"Payload\":");
-    if (event.payload().isEmpty()) {
-      out.ascii("null");
-    } else {
-      out.ascii('"').raw(Base64.getEncoder().encode(event.payload().bytes())).ascii('"');
-    }
+    ResponseWriter.base64(out, event.payload().bytes());
     out.ascii(",\"NodeFilter\":\"\",\"ServiceFilter\":\"\",\"TagFilter\":\"\",\"Version\":1");
     out.ascii(",\"LTime\":").ascii(Long.toUnsignedString(event.ltime())).ascii('}');
   }
@@ -276,7 +265,8 @@ public final class ClusterEndpoints implements AutoCloseable {
     List<String> names = nodes(request);
     return await(request)
         .thenApply(
-            version -> json(version.index(), out -> entries(out, only(names, version.data()))));
+            version ->
+                json(headers(version.index()), out -> entries(out, only(names, version.data()))));
   }
 
   private CompletionStage<ServerResponse> coordinate(ServerRequest request) {
@@ -289,7 +279,7 @@ public final class ClusterEndpoints implements AutoCloseable {
                 throw new HttpException(
                     404, "Serf has no network coordinate for " + SafeText.quote(name));
               }
-              return json(version.index(), out -> entries(out, found));
+              return json(headers(version.index()), out -> entries(out, found));
             });
   }
 

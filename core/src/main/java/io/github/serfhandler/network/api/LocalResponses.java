@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * only the local node has, and sorts the JSON fields, because the hash of a service depends on
  * their order.
  */
-final class LocalResponses {
+record LocalResponses(LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
   private static final int HASH_BYTES = 8;
 
   /** The check states, from best to worst. */
@@ -90,14 +90,6 @@ final class LocalResponses {
       Check check = shown.check();
       return check.type().equals(Check.MAINTENANCE) ? Check.MAINTENANCE : check.status();
     }
-  }
-
-  private final LocalServices services;
-  private final Supplier<@Nullable Snapshot> snapshot;
-
-  LocalResponses(LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
-    this.services = services;
-    this.snapshot = snapshot;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.api.Datacenter.CheckEntry;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
@@ -14,6 +15,7 @@ import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.net.InetAddress;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -92,8 +94,17 @@ public final class ResponseWriter {
     return out.toByteArray();
   }
 
+  /** Returns a successful response with the JSON that a writer produces. */
+  public static ServerResponse json(Map<String, String> headers, Consumer<Utf8Buffer> writer) {
+    return new ServerResponse(200, "application/json", headers, bytes(writer));
+  }
+
+  public static ServerResponse json(Consumer<Utf8Buffer> writer) {
+    return json(Map.of(), writer);
+  }
+
   /** Writes a JSON array. */
-  static <T> void list(Utf8Buffer out, Collection<T> elements, Consumer<T> writer) {
+  public static <T> void list(Utf8Buffer out, Collection<T> elements, Consumer<T> writer) {
     char before = '[';
     for (T element : elements) {
       out.ascii(before);
@@ -106,6 +117,15 @@ public final class ResponseWriter {
   /** Writes a JSON array of strings. */
   public static void texts(Utf8Buffer out, Collection<String> texts) {
     list(out, texts, out::quoted);
+  }
+
+  /** Writes bytes as a Base64 string, or null if there are none. */
+  public static void base64(Utf8Buffer out, byte[] value) {
+    if (value.length == 0) {
+      out.ascii("null");
+    } else {
+      out.ascii('"').raw(Base64.getEncoder().encode(value)).ascii('"');
+    }
   }
 
   /** Writes a JSON object. */

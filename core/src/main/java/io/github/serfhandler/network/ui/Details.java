@@ -23,9 +23,9 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 
 /** Builds the details of one node or one key, which the dashboard loads on demand. Stateless. */
@@ -55,12 +55,10 @@ final class Details {
         snapshot
             .node(parameter(request, "name"))
             .orElseThrow(() -> new HttpException(404, "there is no such node"));
-    Map<String, JsonValue> tags = new TreeMap<>();
-    node.tags().forEach((key, value) -> tags.put(key, JsonValue.of(value)));
     List<String> problems = node.problems().stream().map(TagProblem::message).toList();
     return response(
         JsonObject.builder()
-            .put("tags", JsonObject.of(tags))
+            .put("tags", Json.toObject(new TreeMap<>(node.tags()), JsonValue::of))
             .put("problems", JsonArray.ofTexts(problems))
             .put("registered", registered(node))
             .build());

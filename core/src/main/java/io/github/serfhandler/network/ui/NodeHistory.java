@@ -9,6 +9,7 @@ import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Addresses;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -124,9 +125,7 @@ final class NodeHistory {
    * not changed since.
    */
   void restore(JsonValue saved) {
-    Map<String, Long> times = new HashMap<>();
-    saved.asObject().members().forEach((key, time) -> times.put(key, time.asLong()));
-    earlier = times;
+    earlier = Json.toMap(saved, JsonValue::asLong);
   }
 
   private static String downKey(Node node) {

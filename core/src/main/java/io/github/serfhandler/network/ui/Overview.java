@@ -3,6 +3,7 @@ package io.github.serfhandler.network.ui;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.network.api.ResponseWriter;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,15 +36,7 @@ final class Overview {
     /** Returns a section with a list. */
     static <T> Section of(List<T> items, Function<T, JsonValue> json) {
       return new Section(
-          items,
-          out -> {
-            char before = '[';
-            for (T item : items) {
-              json.apply(item).writeTo(out.ascii(before));
-              before = ',';
-            }
-            out.ascii(before == '[' ? "[]" : "]");
-          });
+          items, out -> ResponseWriter.list(out, items, item -> json.apply(item).writeTo(out)));
     }
 
     @Override

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,7 @@ final class PeerQueries {
    */
   JsonValue key(Snapshot snapshot, Key key) {
     Set<String> silent = ofProduct(snapshot, key.product());
-    List<String> all = alive(snapshot);
+    List<String> all = alive(snapshot, any -> true);
     Map<String, ConfigStatus> answers = new TreeMap<>();
     try (SerfClient client = agent.get()) {
       ClusterQuery nodes = new ClusterQuery(client, all);
@@ -106,7 +107,7 @@ final class PeerQueries {
    * @return {@code [NAME, BATCH, POSITION]} for each node that reports its position in time
    */
   JsonValue rolloutPositions(Snapshot snapshot, Key key) {
-    List<String> all = alive(snapshot);
+    List<String> all = alive(snapshot, any -> true);
     // The query must run until its timeout, or Serf logs an error. The timeout is therefore short,
     // and the page asks again for late nodes.
     QueryRequest.Builder question =
@@ -141,13 +142,7 @@ final class PeerQueries {
 
   /** Returns the alive nodes of a product. */
   private static Set<String> ofProduct(Snapshot snapshot, String product) {
-    Set<String> names = new TreeSet<>();
-    for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() == MemberStatus.ALIVE && node.products().contains(product)) {
-        names.add(node.name());
-      }
-    }
-    return names;
+    return new TreeSet<>(alive(snapshot, node -> node.products().contains(product)));
   }
 
   private static String drift(KeyStatus status) {
@@ -157,10 +152,10 @@ final class PeerQueries {
         : status.drift() + ", " + rejected;
   }
 
-  private static List<String> alive(Snapshot snapshot) {
+  private static List<String> alive(Snapshot snapshot, Predicate<Node> filter) {
     List<String> names = new ArrayList<>();
     for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() == MemberStatus.ALIVE) {
+      if (node.status() == MemberStatus.ALIVE && filter.test(node)) {
         names.add(node.name());
       }
     }
@@ -179,7 +174,7 @@ final class PeerQueries {
     }
     List<JsonArray> rows = new ArrayList<>();
     try (SerfClient client = agent.get()) {
-      for (String name : alive(snapshot)) {
+      for (String name : alive(snapshot, any -> true)) {
         client.coordinate(name).ifPresent(found -> rows.add(row(name, found)));
       }
     }

@@ -125,24 +125,17 @@ public record CheckSpec(
 
   /** Returns a copy with another ID. */
   public CheckSpec withId(String other) {
-    return new CheckSpec(
-        other, name, kind, target, interval, timeout, rise, fall, deregisterAfter, first, options);
+    return with(other, options);
   }
 
   /** Returns a copy that is marked as registered separately from its service. */
   public CheckSpec asSeparate() {
+    return with(id, options.asSeparate());
+  }
+
+  private CheckSpec with(String id, CheckOptions options) {
     return new CheckSpec(
-        id,
-        name,
-        kind,
-        target,
-        interval,
-        timeout,
-        rise,
-        fall,
-        deregisterAfter,
-        first,
-        options.asSeparate());
+        id, name, kind, target, interval, timeout, rise, fall, deregisterAfter, first, options);
   }
 
   /** Returns the probe of this check, or null if it is not a network check. */

@@ -268,32 +268,16 @@ public record LocalService(
 
   /** Returns a copy with another address, where null means the node's address. */
   public LocalService at(@Nullable InetAddress address) {
-    return new LocalService(
-        id,
-        product,
-        name,
-        port,
-        address,
-        tags,
-        meta,
-        checks,
-        configured,
-        details.withUnresolved(false));
+    return copy(address, details.withUnresolved(false));
   }
 
   /** Returns a copy that is marked as having an unresolved host name. */
   public LocalService unresolved() {
-    return new LocalService(
-        id,
-        product,
-        name,
-        port,
-        null,
-        tags,
-        meta,
-        checks,
-        configured,
-        details.withUnresolved(true));
+    return copy(null, details.withUnresolved(true));
+  }
+
+  private LocalService copy(@Nullable InetAddress addr, ServiceDetails details) {
+    return new LocalService(id, product, name, port, addr, tags, meta, checks, configured, details);
   }
 
   /**
@@ -349,8 +333,7 @@ public record LocalService(
               return !one.address().equals(details.address())
                   && (address == null || !(address.equals(addr) || address.equals(node)));
             });
-    return new LocalService(
-        id, product, name, port, addr, tags, meta, checks, configured, details.with(own));
+    return copy(addr, details.with(own));
   }
 
   /** Converts this service to its catalog representation. */

@@ -8,6 +8,7 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -408,7 +409,8 @@ public final class RegistrationBody {
             CheckSpec.DEFAULT_RISE,
             /* fall= */ 1,
             duration("DeregisterCriticalServiceAfter"),
-            HealthStatus.PENDING);
+            HealthStatus.PENDING,
+            CheckOptions.NONE);
     return isSet("Separate") ? check.asSeparate() : check;
   }
 
@@ -471,18 +473,8 @@ public final class RegistrationBody {
   }
 
   private static SortedMap<String, List<String>> header(JsonValue object) {
-    SortedMap<String, List<String>> header = new TreeMap<>();
-    object
-        .asObject()
-        .members()
-        .forEach(
-            (name, value) ->
-                header.put(
-                    name,
-                    value instanceof JsonArray values
-                        ? values.elements().stream().map(JsonValue::asText).toList()
-                        : List.of(value.asText())));
-    return header;
+    return Json.toMap(
+        object, value -> value instanceof JsonArray ? Json.texts(value) : List.of(value.asText()));
   }
 
   private CheckOptions options() {

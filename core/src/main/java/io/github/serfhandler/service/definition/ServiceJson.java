@@ -1,8 +1,11 @@
 package io.github.serfhandler.service.definition;
 
+import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSecrets;
@@ -22,8 +25,6 @@ public final class ServiceJson {
   /** Serializes a service without its checks. */
   public static JsonObject service(LocalService service) {
     ServiceDetails details = service.details();
-    JsonObject.Builder meta = JsonObject.builder();
-    service.meta().forEach(meta::put);
     JsonObject.Builder json =
         JsonObject.builder()
             .put("ID", service.id())
@@ -31,7 +32,7 @@ public final class ServiceJson {
             .put("Port", service.port())
             .put("Address", service.registeredAddress())
             .put("Tags", JsonArray.ofTexts(service.tags()))
-            .put("Meta", meta.build());
+            .put("Meta", Json.toObject(service.meta(), JsonValue::of));
     if (!details.weights().equals(Weights.NONE)) {
       json.put(
           "Weights",
@@ -40,19 +41,8 @@ public final class ServiceJson {
               .put("Warning", details.weights().warning())
               .build());
     }
-    JsonObject.Builder addresses = JsonObject.builder();
-    details
-        .taggedAddresses()
-        .forEach(
-            (network, endpoint) ->
-                addresses.put(
-                    network,
-                    JsonObject.builder()
-                        .put("Address", endpoint.address())
-                        .put("Port", endpoint.port())
-                        .build()));
     if (!details.taggedAddresses().isEmpty()) {
-      json.put("TaggedAddresses", addresses.build());
+      json.put("TaggedAddresses", Json.toObject(details.taggedAddresses(), ServiceJson::address));
     }
     details.unused().members().forEach(json::put);
     return json.build();
@@ -102,5 +92,9 @@ public final class ServiceJson {
     }
     options.unused().members().forEach(json::put);
     return json.build();
+  }
+
+  private static JsonObject address(TaggedAddress tagged) {
+    return JsonObject.builder().put("Address", tagged.address()).put("Port", tagged.port()).build();
   }
 }

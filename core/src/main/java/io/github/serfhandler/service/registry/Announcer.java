@@ -133,10 +133,6 @@ final class Announcer {
     return states;
   }
 
-  private Map<String, SharedAddress> addresses(Map<Registration, TagPlan.State> states) {
-    return SharedAddress.byEndpoint(states, registrations.guests(), drains::isInMaintenance);
-  }
-
   /** Returns the state to announce for a service. Pending leaves the announced state unchanged. */
   private TagPlan.State stateOf(
       Registration one, StateReport report, Predicate<Registration> isShadowed) {
@@ -337,7 +333,8 @@ final class Announcer {
     Map<Registration, TagPlan.State> states = states(report);
     boolean usesRecord = record != null && record.isEnabled() && !hasLegacyNodes;
     List<TagPlan.Candidate> services = new ArrayList<>();
-    Map<String, SharedAddress> addresses = addresses(states);
+    Map<String, SharedAddress> addresses =
+        SharedAddress.byEndpoint(states, registrations.guests(), drains::isInMaintenance);
     states.forEach(
         (one, own) -> {
           SharedAddress address = addresses.get(one.endpoint());

@@ -12,6 +12,7 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainedServices.Drain;
@@ -114,10 +115,7 @@ final class DrainFile {
   }
 
   private static Map<String, String> texts(JsonValue json) {
-    Map<String, String> texts = new TreeMap<>();
-    Map<String, JsonValue> fields = json.asObject().members();
-    fields.forEach((entry, one) -> texts.put(entry, one instanceof JsonText ? one.asText() : ""));
-    return texts;
+    return Json.toMap(json, one -> one instanceof JsonText ? one.asText() : "");
   }
 
   /** Returns the fields of a damaged file that can still be parsed. Each has its own line. */
@@ -167,9 +165,8 @@ final class DrainFile {
   }
 
   private WriteResult write(Path to, Map<String, String> texts) {
-    JsonObject.Builder json = JsonObject.builder();
-    texts.forEach(json::put);
-    return store.write(to, Checksum.add(json.build().indented() + "\n").getBytes(UTF_8));
+    JsonObject json = Json.toObject(texts, JsonValue::of);
+    return store.write(to, Checksum.add(json.indented() + "\n").getBytes(UTF_8));
   }
 
   /**

@@ -68,15 +68,11 @@ public record DrainRequest(
       return new Outcome(
           json.required("service").asText(),
           json.required("isNodeDrained").asBoolean(),
-          texts(json.required("changed")),
-          texts(json.required("downByHand")),
+          Json.texts(json.required("changed")),
+          Json.texts(json.required("downByHand")),
           json.required("unsaved").asText(),
           // Earlier releases do not send this field.
-          texts(json.member("awaited").orElse(JsonArray.of(json.required("service")))));
-    }
-
-    private static List<String> texts(JsonValue list) {
-      return Json.texts(list);
+          Json.texts(json.member("awaited").orElse(JsonArray.of(json.required("service")))));
     }
   }
 

@@ -61,8 +61,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only this class takes the lock for those objects. Other classes read immutable views, or pass
  * a transaction to {@link #update} or {@link #compute}. This class also passes the settings and the
- * Serf tags to them, and notifies listeners of each change. External requests go to its {@link
- * #registrar} and its {@link #drainer}.
+ * Serf tags to the objects, and notifies listeners of each change. External requests go to its
+ * {@link #registrar} and its {@link #drainer}.
  */
 public final class LocalServices {
   /** The drain entry that matches all services of the node. */

@@ -20,16 +20,8 @@ import java.util.stream.Collectors;
  * the services from all other sources. This class changes no state. Used under the lock of {@link
  * LocalServices}.
  */
-final class RecordAdmission {
+record RecordAdmission(Registrations registrations, AnnouncedTags tags) {
   private static final int LARGE_CONTAINER_BYTES = 16 * 1024;
-
-  private final Registrations registrations;
-  private final AnnouncedTags tags;
-
-  RecordAdmission(Registrations registrations, AnnouncedTags tags) {
-    this.registrations = registrations;
-    this.tags = tags;
-  }
 
   /**
    * Returns the registrations that must be evicted so that a new one fits; usually none. The newest

@@ -179,13 +179,11 @@ final class RegistrationFile {
   }
 
   private static JsonArray checks(List<CheckSpec> checks) {
-    List<JsonObject> all = new ArrayList<>();
-    checks.forEach(
+    return Json.toArray(
+        checks,
         check ->
-            all.add(
-                ServiceJson.check(check, /* hasSecrets= */ true)
-                    .with("FailuresBeforeCritical", JsonValue.of(storedFall(check)))));
-    return JsonArray.of(all);
+            ServiceJson.check(check, /* hasSecrets= */ true)
+                .with("FailuresBeforeCritical", JsonValue.of(storedFall(check))));
   }
 
   /** Returns {@code fall} as it was registered, which is 0 for the default. */

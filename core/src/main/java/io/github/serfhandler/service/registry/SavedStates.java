@@ -2,8 +2,8 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -61,13 +61,10 @@ record SavedStates(
         }
       }
     }
-    Map<String, String> addresses = new HashMap<>();
-    JsonValue hosts = file.member(ServiceStatusFile.HOSTS).orElse(JsonObject.EMPTY);
-    hosts.asObject().members().forEach((host, address) -> addresses.put(host, address.asText()));
     return new SavedStates(
         times,
         results,
-        addresses,
+        Json.toMap(Json.object(file, ServiceStatusFile.HOSTS), JsonValue::asText),
         file.member(ServiceStatusFile.STOPPED)
             .map(time -> Instant.parse(time.asText()))
             .orElse(Instant.EPOCH),

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -90,12 +91,10 @@ final class ServiceStatusFile {
                         .put("reason", reason)
                         .put("checks", JsonArray.EMPTY)
                         .build()));
-    JsonObject.Builder hosts = JsonObject.builder();
-    DefinitionResolver.addresses(services).forEach(hosts::put);
     return JsonObject.builder()
         .put("pid", ProcessHandle.current().pid())
         .put(BOOT, BootId.current())
-        .put(HOSTS, hosts.build())
+        .put(HOSTS, Json.toObject(DefinitionResolver.addresses(services), JsonValue::of))
         .put("problem", services.problem())
         .put("services", JsonArray.of(all));
   }

@@ -2,18 +2,16 @@ package io.github.serfhandler.service.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.util.Deflate;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
-import java.util.zip.Inflater;
 
 /** The services of a {@link NodeRecord}, compressed in memory. Immutable. */
 final class CompressedServices {
-  private static final int CHUNK_BYTES = 4096;
 
   private final byte[] compressed;
   private final int length;
@@ -26,19 +24,7 @@ final class CompressedServices {
           write(service, plain);
         });
     this.length = plain.size();
-    Deflater deflater = new Deflater(Deflater.BEST_SPEED);
-    try {
-      deflater.setInput(plain.toByteArray());
-      deflater.finish();
-      ByteArrayOutputStream out = new ByteArrayOutputStream();
-      byte[] chunk = new byte[CHUNK_BYTES];
-      while (!deflater.finished()) {
-        out.write(chunk, 0, deflater.deflate(chunk));
-      }
-      this.compressed = out.toByteArray();
-    } finally {
-      deflater.end();
-    }
+    this.compressed = Deflate.compress(ByteBuffer.wrap(plain.toByteArray()), Deflater.BEST_SPEED);
   }
 
   private static void write(String text, ByteArrayOutputStream out) {
@@ -49,16 +35,7 @@ final class CompressedServices {
 
   /** Returns the services that were passed to the constructor. */
   SortedMap<String, String> expand() {
-    ByteBuffer plain = ByteBuffer.allocate(length);
-    Inflater inflater = new Inflater();
-    try {
-      inflater.setInput(compressed);
-      plain.limit(inflater.inflate(plain.array()));
-    } catch (DataFormatException e) {
-      throw new IllegalStateException("cannot decompress a service record in memory", e);
-    } finally {
-      inflater.end();
-    }
+    ByteBuffer plain = Deflate.expand(ByteBuffer.wrap(compressed), new byte[length]);
     SortedMap<String, String> services = new TreeMap<>();
     while (plain.hasRemaining()) {
       String endpoint = read(plain);

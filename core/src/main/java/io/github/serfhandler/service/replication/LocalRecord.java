@@ -8,6 +8,7 @@ import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -105,9 +106,7 @@ public final class LocalRecord {
               sent = present;
               isRestored = true;
             });
-    saved
-        .member("readers")
-        .ifPresent(names -> names.asArray().forEach(name -> readers.add(name.asText())));
+    readers.addAll(Json.texts(Json.array(saved, "readers")));
   }
 
   /**

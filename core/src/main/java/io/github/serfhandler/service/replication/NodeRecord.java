@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.util.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -164,7 +165,7 @@ final class NodeRecord {
     return JsonObject.builder()
         .put("node", node)
         .put("next", next)
-        .put("services", objects(services()))
+        .put("services", Json.toObject(services(), JsonValue::parse))
         .build();
   }
 
@@ -179,12 +180,6 @@ final class NodeRecord {
 
   private static String quoted(String text) {
     return JsonValue.of(text).compact();
-  }
-
-  private static JsonObject objects(Map<String, String> services) {
-    JsonObject.Builder objects = JsonObject.builder();
-    services.forEach((endpoint, service) -> objects.put(endpoint, JsonValue.parse(service)));
-    return objects.build();
   }
 
   /**
@@ -242,7 +237,7 @@ final class NodeRecord {
             .put("from", hash)
             .put("secret", secret)
             .put("next", later.next)
-            .put("set", objects(set));
+            .put("set", Json.toObject(set, JsonValue::parse));
     return removed.isEmpty()
         ? change.build()
         : change.put("remove", JsonArray.ofTexts(removed.keySet().stream().toList())).build();
@@ -266,9 +261,7 @@ final class NodeRecord {
    */
   NodeRecord after(JsonObject change) {
     SortedMap<String, String> all = new TreeMap<>(services());
-    change
-        .member("remove")
-        .ifPresent(removed -> removed.asArray().forEach(endpoint -> all.remove(endpoint.asText())));
+    Json.texts(Json.array(change, "remove")).forEach(all::remove);
     NodeRecord later = read(change, all, change.required("set"));
     if (!later.hash.equals(change.required("hash").asText())) {
       throw new IllegalArgumentException(

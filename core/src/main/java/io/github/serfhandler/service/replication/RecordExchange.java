@@ -179,7 +179,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Confined to the thread that receives messages. */
   private final RateLimiter reading;
 
-  /** Guards the following fields. */
+  /** Guards the following fields, the sending of responses, and the schedule of the saver. */
   private final ReentrantLock working = new ReentrantLock();
 
   private final RateLimiter sending;

@@ -69,7 +69,7 @@ class RecordFiles {
     static Saved parse(JsonValue json) {
       return new Saved(
           NodeRecord.parse(json.asObject()),
-          json.member(PREDECESSORS).map(RecordFiles::texts).orElse(null));
+          json.member(PREDECESSORS).map(Json::texts).orElse(null));
     }
 
     String version() {
@@ -134,14 +134,10 @@ class RecordFiles {
     long pause =
         saved.member(STOPPED).map(at -> System.currentTimeMillis() - at.asLong()).orElse(0L);
     if (!hasRebooted && Math.abs(pause) < MAX_PAUSE.toMillis()) {
-      into.confirm(texts(saved.member(CONFIRMED).orElse(JsonArray.EMPTY)));
+      into.confirm(Json.texts(Json.array(saved, CONFIRMED)));
       record.record().ifPresent(one -> into.confirm(List.of(one.node())));
     }
     return record;
-  }
-
-  private static List<String> texts(JsonValue list) {
-    return Json.texts(list);
   }
 
   /**

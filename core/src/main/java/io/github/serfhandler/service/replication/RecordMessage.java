@@ -3,6 +3,8 @@ package io.github.serfhandler.service.replication;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Deflate;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
@@ -21,22 +23,7 @@ final class RecordMessage {
   private RecordMessage() {}
 
   static byte[] write(JsonObject json) {
-    Deflater deflater = new Deflater(Deflater.BEST_COMPRESSION, /* nowrap= */ true);
-    try {
-      byte[] text = json.canonical();
-      deflater.setInput(text);
-      deflater.finish();
-      // This is enough for any text, which never grows by more.
-      byte[] bytes = new byte[text.length + 64];
-      int length = deflater.deflate(bytes);
-      while (!deflater.finished()) {
-        bytes = Arrays.copyOf(bytes, 2 * bytes.length);
-        length += deflater.deflate(bytes, length, bytes.length - length);
-      }
-      return Arrays.copyOf(bytes, length);
-    } finally {
-      deflater.end();
-    }
+    return Deflate.compress(ByteBuffer.wrap(json.canonical()), Deflater.BEST_COMPRESSION);
   }
 
   /**

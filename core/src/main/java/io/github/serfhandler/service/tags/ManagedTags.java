@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -51,9 +52,7 @@ public record ManagedTags(
   }
 
   private static Set<String> texts(JsonValue array) {
-    Set<String> texts = new HashSet<>();
-    array.asArray().forEach(text -> texts.add(text.asText()));
-    return texts;
+    return Set.copyOf(Json.texts(array));
   }
 
   public JsonObject json() {

@@ -16,6 +16,7 @@ import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -247,7 +248,8 @@ class RegistrationApiTest {
                         2,
                         3,
                         Duration.ofHours(72),
-                        HealthStatus.PENDING)),
+                        HealthStatus.PENDING,
+                        CheckOptions.NONE)),
                 false,
                 new ServiceDetails(
                     "10.0.0.1",

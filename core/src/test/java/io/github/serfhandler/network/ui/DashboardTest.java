@@ -37,6 +37,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -363,7 +364,8 @@ class DashboardTest {
             1,
             1,
             Duration.ZERO,
-            HealthStatus.PENDING);
+            HealthStatus.PENDING,
+            CheckOptions.NONE);
     services
         .registrar()
         .register(

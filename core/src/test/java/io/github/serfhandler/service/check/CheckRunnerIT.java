@@ -62,7 +62,8 @@ class CheckRunnerIT {
             1,
             1,
             Duration.ZERO,
-            HealthStatus.PENDING);
+            HealthStatus.PENDING,
+            CheckOptions.NONE);
     CompletableFuture<CheckResult> result = new CompletableFuture<>();
     runner.start(
         spec,

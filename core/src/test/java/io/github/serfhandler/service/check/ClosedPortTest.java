@@ -33,7 +33,8 @@ class ClosedPortTest {
             CheckSpec.DEFAULT_RISE,
             fall,
             Duration.ZERO,
-            HealthStatus.PENDING);
+            HealthStatus.PENDING,
+            CheckOptions.NONE);
     return new CheckTracker(spec, "web", HealthStatus.PENDING, Instant.EPOCH, 0);
   }
 

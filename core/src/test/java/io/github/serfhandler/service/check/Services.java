@@ -41,6 +41,7 @@ public final class Services {
         CheckSpec.DEFAULT_RISE,
         CheckSpec.DEFAULT_FALL,
         deregisterAfter,
-        HealthStatus.PENDING);
+        HealthStatus.PENDING,
+        CheckOptions.NONE);
   }
 }

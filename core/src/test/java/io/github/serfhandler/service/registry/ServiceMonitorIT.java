@@ -16,6 +16,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -133,7 +134,8 @@ class ServiceMonitorIT {
         CheckSpec.DEFAULT_RISE,
         CheckSpec.DEFAULT_FALL,
         Duration.ZERO,
-        HealthStatus.PENDING);
+        HealthStatus.PENDING,
+        CheckOptions.NONE);
   }
 
   private HealthStatus status(String checkId) {

@@ -13,29 +13,23 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.history.History;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.network.api.ClusterEndpoints;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.network.api.RegistrationApi;
 import io.github.serfhandler.network.api.RejectedClients;
-import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.network.metrics.MonitoringRoutes;
 import io.github.serfhandler.network.ui.Dashboard;
-import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.schedule.WorkerThread;
-import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -43,9 +37,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,33 +74,13 @@ final class ApiService implements PortService {
   /**
    * Creates the API without opening its listeners.
    *
-   * @param configuration the index of this node's keys; closed with this service
-   * @param problems the problems that the dashboard shows
-   * @param clusterMonitor queries other nodes
-   * @param work supplies this process's status for the dashboard
-   * @param statuses see {@link CommandRoutes#add}
-   * @param latest returns the latest snapshot; null before the first one
-   * @param served see {@link NetworkServices#follow}, also for {@code silence}
-   * @param publisher returns the publisher of keys; null while publishing is unavailable
-   * @param agent connects to the Serf agent; the caller closes the client
+   * @param network supplies the parts of the daemon that the API serves
    * @throws IOException if the certificate cannot be used
    */
-  ApiService(
-      Settings settings,
-      Metrics metrics,
-      LocalServices services,
-      ConfigIndex configuration,
-      ProblemList problems,
-      ClusterMonitor clusterMonitor,
-      History history,
-      Supplier<LocalStatus> work,
-      UnaryOperator<String> statuses,
-      Supplier<@Nullable Snapshot> latest,
-      Supplier<CompletionStage<?>> served,
-      Supplier<Duration> silence,
-      Supplier<@Nullable LocalPublisher> publisher,
-      Supplier<SerfClient> agent)
-      throws IOException {
+  ApiService(Settings settings, NetworkServices network) throws IOException {
+    ConfigIndex configuration = network.configuration.index(settings); // Closed with the API.
+    Supplier<SerfClient> agent = network::openClient;
+    Supplier<@Nullable LocalPublisher> publisher = () -> network.backend.publisher().orElse(null);
     this.settings = settings;
     this.certificateFiles = certificateFiles(settings);
     this.server =
@@ -126,7 +98,7 @@ final class ApiService implements PortService {
     }
     server.clientNetworks(
         settings.value(SettingsTable.API_CLIENT_NETWORKS), new RejectedClients(LOG)::report);
-    this.reasons = clusterMonitor.reasons();
+    this.reasons = network.clusterMonitor.reasons();
     this.api =
         new ConsulApi(
             settings.value(SettingsTable.API_NAMES),
@@ -134,13 +106,14 @@ final class ApiService implements PortService {
             settings.value(SettingsTable.API_KV),
             reasons,
             LOG);
-    this.clusterEndpoints = new ClusterEndpoints(agent, latest);
+    this.clusterEndpoints = new ClusterEndpoints(agent, () -> network.latest);
     this.relay = new RelayRoutes(agent);
     api.publisher(publisher);
-    api.onServiceRequested(clusterMonitor.reach()::recordLookup);
-    this.registration = new RegistrationApi(services, latest);
-    registration.awaitServing(served);
-    server.refreshHeader(ConsulApi.LAST_CONTACT, () -> Long.toString(silence.get().toMillis()));
+    api.onServiceRequested(network.clusterMonitor.reach()::recordLookup);
+    this.registration = new RegistrationApi(network.services, () -> network.latest);
+    registration.awaitServing(() -> network.served.get());
+    server.refreshHeader(
+        ConsulApi.LAST_CONTACT, () -> Long.toString(network.silence.get().toMillis()));
     this.dashboard =
         new Dashboard(
             new Dashboard.Options(
@@ -154,27 +127,27 @@ final class ApiService implements PortService {
                     .toList()),
             configuration.store(),
             api,
-            problems,
-            work,
-            services,
+            network.problems,
+            () -> network.backend.status(),
+            network.services,
             agent,
-            clusterMonitor,
-            history,
+            network.clusterMonitor,
+            network.history,
             Clock.systemUTC(),
             LOG);
     settings
         .get(SettingsTable.API_SOCKET)
         .ifPresent(path -> server.socket(path, settings.value(SettingsTable.API_ALLOW)));
     if (server.hasSocket()) {
-      CommandRoutes.add(server, services, statuses, publisher);
+      CommandRoutes.add(server, network.services, network::statusFile, publisher);
       relay.addTo(server);
     }
-    MonitoringRoutes.add(server, metrics);
+    MonitoringRoutes.add(server, network.metrics);
     api.addTo(server);
     clusterEndpoints.addTo(server);
     registration.addTo(server);
     dashboard.addTo(server);
-    metrics.source(
+    network.metrics.source(
         "api",
         sink ->
             sink.gauge(

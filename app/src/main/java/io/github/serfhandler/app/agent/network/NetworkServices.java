@@ -6,6 +6,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
@@ -49,21 +50,21 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
           new Port("api", List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET)),
           new Port("dns", List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)));
 
-  private final Metrics metrics;
-  private final LocalServices services;
-  private final LocalConfiguration configuration;
-  private final ProblemList problems;
-  private final ClusterMonitor clusterMonitor;
-  private final History history;
+  // ApiService reads the fields that are not private.
+  final Metrics metrics;
+  final LocalServices services;
+  final LocalConfiguration configuration;
+  final ProblemList problems;
+  final ClusterMonitor clusterMonitor;
+  final History history;
   private final WorkerThread worker = WorkerThread.shared();
   private final Trigger updates = new Trigger();
 
   private volatile Settings settings = Settings.defaults();
-  private volatile @Nullable Snapshot latest;
-  private volatile Supplier<CompletionStage<?>> served =
-      () -> CompletableFuture.completedFuture(null);
-  private volatile Supplier<Duration> silence = () -> Duration.ZERO;
-  private volatile Backend backend = new Backend(LocalStatus.NONE, Map.of(), Optional.empty());
+  volatile @Nullable Snapshot latest;
+  volatile Supplier<CompletionStage<?>> served = () -> CompletableFuture.completedFuture(null);
+  volatile Supplier<Duration> silence = () -> Duration.ZERO;
+  volatile Backend backend = new Backend(LocalStatus.NONE, Map.of(), Optional.empty());
 
   /**
    * The objects behind the API that a reload replaces.
@@ -115,6 +116,16 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   public void follow(Supplier<CompletionStage<?>> snapshots, Supplier<Duration> age) {
     served = snapshots;
     silence = age;
+  }
+
+  /** Connects to the Serf agent with the current settings. The caller closes the client. */
+  SerfClient openClient() {
+    return Factories.client(settings);
+  }
+
+  /** Returns the current content of a status file; empty if there is no such file. */
+  String statusFile(String name) {
+    return backend.statusFiles().getOrDefault(name, () -> "").get();
   }
 
   /** Asynchronously opens and closes ports to match the settings. */
@@ -255,21 +266,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     private void start(Settings next) throws IOException {
       PortService opened =
           group.equals("api")
-              ? new ApiService(
-                  next,
-                  metrics,
-                  services,
-                  configuration.index(next),
-                  problems,
-                  clusterMonitor,
-                  history,
-                  () -> backend.status(),
-                  name -> backend.statusFiles().getOrDefault(name, () -> "").get(),
-                  () -> latest,
-                  () -> served.get(),
-                  () -> silence.get(),
-                  () -> backend.publisher().orElse(null),
-                  () -> Factories.client(settings))
+              ? new ApiService(next, NetworkServices.this)
               : new DnsService(next, metrics, clusterMonitor.reach()::recordLookup);
       service = opened;
       // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.

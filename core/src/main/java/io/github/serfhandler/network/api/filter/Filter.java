@@ -103,16 +103,7 @@ public final class Filter<T> {
       parts.add(and());
     } while (skip("or"));
     // Loop instead of chaining predicates, because a long chain would need a deep stack.
-    return parts.size() == 1
-        ? parts.get(0)
-        : element -> {
-          for (Predicate<T> part : parts) {
-            if (part.test(element)) {
-              return true;
-            }
-          }
-          return false;
-        };
+    return parts.size() == 1 ? parts.get(0) : element -> hasResult(parts, element, true);
   }
 
   private Predicate<T> and() {
@@ -120,16 +111,17 @@ public final class Filter<T> {
     do {
       parts.add(not());
     } while (skip("and"));
-    return parts.size() == 1
-        ? parts.get(0)
-        : element -> {
-          for (Predicate<T> part : parts) {
-            if (!part.test(element)) {
-              return false;
-            }
-          }
-          return true;
-        };
+    return parts.size() == 1 ? parts.get(0) : element -> !hasResult(parts, element, false);
+  }
+
+  /** Returns whether any part has the given result, without testing the parts after it. */
+  private boolean hasResult(List<Predicate<T>> parts, T element, boolean result) {
+    for (Predicate<T> part : parts) {
+      if (part.test(element) == result) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private Predicate<T> not() {

@@ -24,7 +24,6 @@ import io.github.serfhandler.network.api.kv.KeyTable.Pair;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.UncheckedIOException;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -197,18 +196,14 @@ public final class KeyValues implements AutoCloseable {
               shown.stream().map(Item::name).toList(),
               key,
               request.parameter("separator").orElse(""));
-      return new ServerResponse(
-          200,
-          "application/json",
-          headers,
-          ResponseWriter.bytes(out -> ResponseWriter.texts(out, names)));
+      return ResponseWriter.json(headers, out -> ResponseWriter.texts(out, names));
     }
     if (request.query().containsKey("raw") && !many) {
       byte[] content = content(key, shown.get(0).pair()).value();
       return new ServerResponse(200, "text/plain; charset=utf-8", headers, content);
     }
-    return new ServerResponse(
-        200, "application/json", headers, ResponseWriter.bytes(out -> write(out, shown)));
+    return ResponseWriter.json(
+        headers, out -> ResponseWriter.list(out, shown, item -> write(out, item)));
   }
 
   /**
@@ -254,25 +249,17 @@ public final class KeyValues implements AutoCloseable {
     return names;
   }
 
-  private void write(Utf8Buffer out, List<Item> shown) {
-    char before = '[';
-    for (Item item : shown) {
-      PlainPair pair = content(item.name(), item.pair());
-      out.ascii(before).ascii("{\"Key\":").quoted(item.name()).ascii(",\"Value\":");
-      if (pair.value().length == 0) {
-        out.ascii("null");
-      } else {
-        out.ascii('"').raw(Base64.getEncoder().encode(pair.value())).ascii('"');
-      }
-      out.ascii(",\"Flags\":").ascii(Long.toUnsignedString(pair.flags()));
-      out.ascii(",\"LockIndex\":0,\"CreateIndex\":").ascii(Long.toString(item.created()));
-      out.ascii(",\"ModifyIndex\":").ascii(Long.toString(item.modified())).ascii('}');
-      before = ',';
-      if (out.length() > MAX_RESPONSE_BYTES) {
-        throw new HttpException(500, "the response would be too large; use a longer prefix");
-      }
+  private void write(Utf8Buffer out, Item item) {
+
+    PlainPair pair = content(item.name(), item.pair());
+    out.ascii("{\"Key\":").quoted(item.name()).ascii(",\"Value\":");
+    ResponseWriter.base64(out, pair.value());
+    out.ascii(",\"Flags\":").ascii(Long.toUnsignedString(pair.flags()));
+    out.ascii(",\"LockIndex\":0,\"CreateIndex\":").ascii(Long.toString(item.created()));
+    out.ascii(",\"ModifyIndex\":").ascii(Long.toString(item.modified())).ascii('}');
+    if (out.length() > MAX_RESPONSE_BYTES) {
+      throw new HttpException(500, "the response would be too large; use a longer prefix");
     }
-    out.ascii(']');
   }
 
   /**

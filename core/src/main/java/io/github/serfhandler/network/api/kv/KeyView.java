@@ -19,6 +19,7 @@ import io.github.serfhandler.http.Sender;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.kv.KeyTable.Pair;
 import io.github.serfhandler.schedule.Reactions;
@@ -399,9 +400,7 @@ public final class KeyView implements AutoCloseable {
   }
 
   private static Set<String> parseProducts(JsonValue saved) {
-    Set<String> names = new TreeSet<>();
-    saved.required(OWN_PRODUCTS).asArray().forEach(name -> names.add(name.asText()));
-    return names;
+    return new TreeSet<>(Json.texts(saved.required(OWN_PRODUCTS)));
   }
 
   private void logProblems(List<String> found) {
