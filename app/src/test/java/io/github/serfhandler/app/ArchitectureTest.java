@@ -33,11 +33,17 @@ import io.github.serfhandler.haproxy.HaproxyUpdater;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.schedule.DiskAccess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.Deflater;
 
 /** Checks the dependencies between packages, in all modules. */
 @AnalyzeClasses(
@@ -128,7 +134,7 @@ class ArchitectureTest {
   /**
    * On the path of a failover, only the classes that keep state in files use the JDK's file
    * operations. All others would need the package {@code files}, in which {@code DiskAccess} checks
-   * the thread. {@code MemberPorts} reads only {@code /proc}.
+   * the thread.
    */
   @ArchTest
   static final ArchRule THE_PATH_OF_A_FAILOVER_TOUCHES_NO_FILE_UNCHECKED =
@@ -144,7 +150,7 @@ class ArchitectureTest {
                   "service.registry",
                   "service.replication"))
           .and()
-          .haveNameNotMatching(".*\\.(DrainFile|SavedReports|RecordFiles|SerfKey|MemberPorts)")
+          .haveNameNotMatching(".*\\.(DrainFile|SavedReports|RecordFiles|SerfKey)")
           .should()
           .accessTargetWhere(
               targetOwner(nameMatching(FILE_OPERATIONS))
@@ -204,6 +210,75 @@ class ArchitectureTest {
         && !(access.getOriginOwner().getSimpleName().equals("RuntimeSocket")
             && access.getName().matches("notExists|isWritable"));
   }
+
+  /**
+   * A class locks only itself, or an object that it has created for itself. {@code ProgramRunner}
+   * must share a lock with the JDK. The bytecode does not show the object, so this reads the
+   * sources.
+   */
+  @ArchTest
+  static void noClassTakesTheLockOfAnother(JavaClasses classes) throws IOException {
+    Pattern block = Pattern.compile("synchronized \\((?!(?:\\w+\\.)?this\\))(.+)\\) \\{");
+    Set<String> foreign = new HashSet<>();
+    for (JavaClass type : classes) {
+      String module = type.getName().startsWith(ROOT + "app.") ? "app" : "core";
+      Path file =
+          Path.of("..", module, "src/main/java", type.getName().replace('.', '/') + ".java");
+      String source = Files.exists(file) ? Files.readString(file) : "";
+      for (MatchResult lock : block.matcher(source).results().toList()) {
+        String own =
+            "private final Object %1$s;| %1$s =\\s+(new |Collections)"
+                .formatted(Pattern.quote(lock.group(1)));
+        if (!Pattern.compile(own).matcher(source).find()) {
+          foreign.add(type.getSimpleName() + "." + lock.group(1));
+        }
+      }
+    }
+    assertThat(foreign).containsExactly("ProgramRunner.in");
+  }
+
+  @ArchTest
+  static final ArchRule THE_HEALTH_GATE_READS_ONLY_VIEWS =
+      noClasses()
+          .that()
+          .haveNameMatching(".*\\.HealthGate(\\$.*)?")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching(".*\\.(Registrations?|StateReport|CheckTracker)");
+
+  @ArchTest
+  static final ArchRule COMMANDS_LEAVE_QUERIES_TO_THE_PROTOCOLS =
+      noClasses()
+          .that()
+          .resideInAPackage(ROOT + "app.commands..")
+          .should()
+          .dependOnClassesThat()
+          .haveSimpleName("ClusterQuery");
+
+  @ArchTest
+  static final ArchRule COMMANDS_WAIT_WITH_A_POLLER_OR_A_PROGRESS_WAIT =
+      noClasses()
+          .that()
+          .resideInAPackage(ROOT + "app.commands..")
+          .should()
+          .accessTargetWhere(target(name("sleep")));
+
+  @ArchTest
+  static final ArchRule ONLY_ETCD_NEEDS_A_SECOND_HTTP_CLIENT =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(ROOT + "source.etcd")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("java\\.net\\.(HttpURLConnection|http\\..*)");
+
+  @ArchTest
+  static final ArchRule ONE_CLASS_COMPRESSES =
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("Deflate")
+          .should()
+          .callConstructorWhere(targetOwner(type(Deflater.class)));
 
   /** The client is a standalone library. */
   @ArchTest

@@ -206,17 +206,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     }
 
     private Known missing(MemberStatus last, long now) {
+      return unlisted(last, since > 0 ? since : now, failedAt);
+    }
+
+    private Known unlisted(MemberStatus last, long left, long failed) {
       return new Known(
-          address,
-          last,
-          false,
-          since > 0 ? since : now,
-          failedAt,
-          hasHandler,
-          release,
-          0,
-          port,
-          isEphemeral);
+          address, last, false, left, failed, hasHandler, release, 0, port, isEphemeral);
     }
 
     /**
@@ -224,50 +219,26 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
      * rotation, because DHCP may have reassigned the address of a machine that is switched off.
      */
     private Known displaced() {
-      return new Known(
-          address,
-          MemberStatus.LEFT,
-          false,
-          since,
-          since,
-          false,
-          release,
-          0,
-          Port.UNKNOWN,
-          isEphemeral);
+      return unlisted(MemberStatus.LEFT, since, since)
+          .withFindings(false, release, 0, Port.UNKNOWN);
     }
 
     private Known withHandler() {
-      return new Known(
-          address, status, isListed, since, failedAt, true, release, 0, port, isEphemeral);
+      return withFindings(true, release, 0, port);
     }
 
     private Known asked(Release shown, long until) {
-      return new Known(
-          address,
-          status,
-          isListed,
-          since,
-          failedAt,
-          hasHandler || shown.hasRecords(),
-          shown,
-          until,
-          port,
-          isEphemeral);
+      return withFindings(hasHandler || shown.hasRecords(), shown, until, port);
     }
 
     private Known with(Port found) {
+      return withFindings(hasHandler, release, silentUntil, found);
+    }
+
+    /** Replaces what queries and probes have shown, as opposed to the member list. */
+    private Known withFindings(boolean runs, Release shown, long until, Port found) {
       return new Known(
-          address,
-          status,
-          isListed,
-          since,
-          failedAt,
-          hasHandler,
-          release,
-          silentUntil,
-          found,
-          isEphemeral);
+          address, status, isListed, since, failedAt, runs, shown, until, found, isEphemeral);
     }
 
     /** Returns whether the node is alive and has never responded to a query. */
@@ -331,17 +302,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     @Override
     public int hashCode() {
-      return Objects.hash(
-          address,
-          status,
-          isListed,
-          since,
-          failedAt,
-          hasHandler,
-          release,
-          silentUntil,
-          port,
-          isEphemeral);
+      return Objects.hash(address, status, since);
     }
   }
 
@@ -482,6 +443,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** Returns whether a node's tags name a service record, which only a daemon sets. */
   static boolean hasRecordTag(Node node) {
     return node.tags().containsKey(Node.RECORD) && !isRemoved(node);
+  }
+
+  /** Returns whether Serf lists a member as alive. */
+  public static boolean isAlive(Catalog members, String name) {
+    return members.node(name).filter(node -> node.status() == MemberStatus.ALIVE).isPresent();
   }
 
   public static String addressOf(Node node) {
@@ -693,12 +659,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   /** Returns the content of the state file. */
   public JsonObject json() {
-    JsonObject.Builder all = JsonObject.builder();
-    nodes.forEach((name, known) -> all.put(name, known.json()));
+
     return JsonObject.builder()
         .put("self", self)
         .put("address", address)
-        .put("nodes", all.build())
+        .put("nodes", Json.toObject(nodes, Known::json))
         .build();
   }
 
@@ -708,13 +673,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * @throws io.github.serfhandler.json.JsonException if the JSON has a different structure
    */
   public static KnownNodes parse(JsonValue json) {
-    Map<String, Known> nodes = new HashMap<>();
-    json.required("nodes")
-        .asObject()
-        .members()
-        .forEach((name, known) -> nodes.put(name, Known.parse(known)));
-    return new KnownNodes(
-        json.required("self").asText(), json.required("address").asText(), new TreeMap<>(nodes));
+    SortedMap<String, Known> nodes = Json.toMap(json.required("nodes"), Known::parse);
+    return new KnownNodes(json.required("self").asText(), json.required("address").asText(), nodes);
   }
 
   // Written out, because linking the generated methods would slow down each start.

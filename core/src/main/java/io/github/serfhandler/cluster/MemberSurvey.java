@@ -277,11 +277,8 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
   private void remember(Map<String, Release> releases, Map<String, Long> serfOnly) {
     memory.update(
         known -> {
-          releases
-              .entrySet()
-              .removeIf(
-                  one ->
-                      one.getValue() == Release.UNKNOWN || known.release(one.getKey()).isKnown());
+          releases.values().removeIf(release -> release == Release.UNKNOWN);
+          releases.keySet().removeIf(name -> known.release(name).isKnown());
           return known.withReleases(releases).withSerfOnly(serfOnly);
         });
   }
@@ -296,17 +293,14 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
     }
     JsonObject.Builder findings = JsonObject.builder().put(snapshot.self(), Release.CURRENT.word());
     long now = clock.millis();
-    memory
-        .known()
-        .nodes()
-        .forEach(
-            (name, one) -> {
-              if (one.release().isKnown()) {
-                findings.put(name, one.release().word());
-              } else if (one.isSilent() && one.silentUntil() > now) {
-                findings.put(name, one.silentUntil() - now);
-              }
-            });
+    for (Map.Entry<String, KnownNodes.Known> node : memory.known().nodes().entrySet()) {
+      KnownNodes.Known one = node.getValue();
+      if (one.release().isKnown()) {
+        findings.put(node.getKey(), one.release().word());
+      } else if (one.isSilent() && one.silentUntil() > now) {
+        findings.put(node.getKey(), one.silentUntil() - now);
+      }
+    }
     JsonObject json = findings.build();
     nodes.forEach(node -> messages.send(node, FINDINGS, json));
   }

@@ -28,6 +28,9 @@ import java.util.function.Consumer;
  *
  * <p>Serf gossips every query to all members, and missing responses may mean overload. The pause
  * between queries therefore grows with the number of queried nodes, and while any is silent.
+ *
+ * <p>Each queried node adds 0.2 s to a default timeout, up to a minute, and 5 ms to the pause.
+ * Silent nodes and overloaded gossip add up to 8 s to the pause.
  */
 public final class ProgressWait {
   private static final Duration PAUSE_PER_NODE = Duration.ofMillis(5);

@@ -11,13 +11,7 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.discovery.FailedMembers;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestReport;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.rollout.BatchQuery;
-import io.github.serfhandler.rollout.BatchResponse;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import java.util.HashSet;
@@ -61,15 +55,11 @@ public final class Queries {
               ReachabilityQuery::parse,
               ReachabilityQuery::doubts));
 
-  public static final QueryType<RequestQuery, List<RequestReport>> REQUESTS =
-      reserve(
-          QueryType.of(
-              RequestQuery.NAME, RequestQuery::payload, RequestQuery::parse, RequestReport::parse));
-
-  public static final QueryType<TrafficQuery, TrafficReport> TRAFFIC =
-      reserve(
-          QueryType.of(
-              TrafficQuery.NAME, TrafficQuery::payload, TrafficQuery::parse, TrafficReport::parse));
+  // RolloutQueries has the encodings of these two queries, and of Config.BATCH.
+  public static final QueryType<Payload, Payload> REQUESTS =
+      reserve(QueryType.raw("service_requests"));
+  public static final QueryType<Payload, Payload> TRAFFIC =
+      reserve(QueryType.raw("service_traffic"));
   public static final QueryType<SuspectQuery, NodeStatus> SUSPECT =
       reserve(
           QueryType.of(
@@ -81,8 +71,8 @@ public final class Queries {
         QueryType.ofText(ConfigEvent.STATUS.wireName(), ConfigStatus::parse);
     public static final QueryType<Payload, Preview> PREVIEW =
         QueryType.of(ConfigEvent.PREVIEW.wireName(), Payload::bytes, Payload::of, Preview::parse);
-    public static final QueryType<Payload, BatchResponse> BATCH =
-        QueryType.of(BatchQuery.NAME, Payload::bytes, Payload::of, BatchResponse::parse);
+    public static final QueryType<Payload, Payload> BATCH =
+        QueryType.raw(ConfigEvent.BATCH.wireName());
 
     private Config() {}
   }

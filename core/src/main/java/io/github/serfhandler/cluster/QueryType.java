@@ -22,7 +22,7 @@ public record QueryType<Q, R>(
     BiFunction<String, byte[], R> responseDecoder) {
 
   /** Declares a query whose responses are decoded without the name of their node. */
-  static <Q, R> QueryType<Q, R> of(
+  public static <Q, R> QueryType<Q, R> of(
       String name,
       Function<Q, byte[]> encoder,
       Function<byte[], Q> decoder,
@@ -31,8 +31,13 @@ public record QueryType<Q, R>(
   }
 
   /** Declares a query whose request is text, which is empty if the query has no parameters. */
-  static <R> QueryType<String, R> ofText(String name, Function<byte[], R> response) {
+  public static <R> QueryType<String, R> ofText(String name, Function<byte[], R> response) {
     return of(name, text -> text.getBytes(UTF_8), bytes -> new String(bytes, UTF_8), response);
+  }
+
+  /** Declares a query that a higher layer encodes. */
+  static QueryType<Payload, Payload> raw(String name) {
+    return of(name, Payload::bytes, Payload::of, Payload::of);
   }
 
   /** Starts a query for {@link ClusterQuery}. */

@@ -141,12 +141,8 @@ public final class SerfOnlyNodes {
    * preferred because the tag shows that it can respond.
    */
   private static String informant(String self, Catalog members) {
-    List<String> tagged = new ArrayList<>();
-    for (Node node : members.nodes()) {
-      if (node.status() == MemberStatus.ALIVE && KnownNodes.hasRecordTag(node)) {
-        tagged.add(node.name());
-      }
-    }
+    List<String> tagged = new ArrayList<>(names(members, KnownNodes::hasRecordTag));
+    tagged.removeIf(name -> !KnownNodes.isAlive(members, name));
     return tagged.isEmpty() || tagged.contains(self)
         ? self
         : tagged.get(ThreadLocalRandom.current().nextInt(tagged.size()));
@@ -166,15 +162,9 @@ public final class SerfOnlyNodes {
    * @param now the current time in epoch milliseconds
    */
   public static Set<String> of(Catalog members, KnownNodes known, long now) {
-    Set<String> names = new HashSet<>();
-    candidates(members, known)
-        .forEach(
-            (name, silentUntil) -> {
-              if (now < silentUntil) {
-                names.add(name);
-              }
-            });
-    return names;
+    Map<String, Long> found = candidates(members, known);
+    found.values().removeIf(silentUntil -> now >= silentUntil);
+    return new HashSet<>(found.keySet());
   }
 
   /**

@@ -59,6 +59,9 @@ import org.jspecify.annotations.Nullable;
  * GossipKeyProbe#sample sample} is saved. If the other side completes one, it looks like another
  * cluster; see {@link #mayHaveMissedRotation}. No sample is taken for a node that the local agent
  * has forgotten, because that agent may have restarted with a wrong key.
+ *
+ * <p>The daemon probes up to 20 addresses every 1 to 10 s, depending on the size of the cluster.
+ * The commands {@code members} and {@code event} probe once per run.
  */
 public final class ReassignedAddresses implements AddressCheck {
   private static final String FILE = "lost-nodes.json";

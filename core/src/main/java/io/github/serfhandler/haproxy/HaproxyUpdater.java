@@ -117,9 +117,15 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   private boolean hasPolled;
   private final Optional<UserDefaults> defaults;
-  private final WrittenBackends written;
+
+  /**
+   * The services that have a backend in the generated file. They are kept in memory, so that a
+   * failover can empty the backend of a service that has vanished without reading the file.
+   */
+  private volatile Set<ServiceName> written = Set.of();
+
   private volatile ConnectionCloser closer;
-  private final RequestSampler requests;
+  final RequestSampler requests;
   private final EjectedServers ejected;
   private final boolean isEjectionAllowed;
 
@@ -182,7 +188,7 @@ public final class HaproxyUpdater implements LiveUpdate {
             .socket()
             .orElseThrow(() -> new IllegalArgumentException("HAProxy has no socket; set one"));
     this.settings = settings;
-    this.written = new WrittenBackends(settings);
+
     this.timeout = timeout;
     this.socket = new RuntimeSocket(path, timeout);
     this.nanoTime = nanoTime;
@@ -203,19 +209,6 @@ public final class HaproxyUpdater implements LiveUpdate {
   public HaproxyUpdater withoutEjection() {
     return new HaproxyUpdater(
         settings, timeout, nanoTime, defaults, /* isEjectionAllowed= */ false);
-  }
-
-  List<ServiceTraffic> traffic() {
-    return requests.traffic();
-  }
-
-  List<ServiceTraffic> sampledTraffic() {
-    return requests.sampledTraffic();
-  }
-
-  /** Returns the outliers, the failing services and the ejections that have no effect. */
-  List<Problem> problems() {
-    return requests.problems();
   }
 
   /** Reads the request counters, and ejects or restores servers accordingly. */
@@ -245,13 +238,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     return closer;
   }
 
-  void resumeRequests(HaproxyUpdater earlier) {
-    requests.resume(earlier.requests);
-  }
-
   void endEjections() throws LiveUpdateException, InterruptedException {
-    if (traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
-      traffic().forEach(ServiceTraffic::suspendEjections);
+    if (requests.traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
+      requests.traffic().forEach(ServiceTraffic::suspendEjections);
       reapply();
     }
   }
@@ -306,6 +295,10 @@ public final class HaproxyUpdater implements LiveUpdate {
     return describe(updateServers(snapshot).done);
   }
 
+  private void addWritten(Map<ServiceName, List<Instance>> services) {
+    written.stream().filter(settings::has).forEach(name -> services.putIfAbsent(name, List.of()));
+  }
+
   private static String describe(Set<String> commands) {
     return SafeText.shorten(String.join(", ", commands), MAX_LOGGED);
   }
@@ -316,7 +309,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     Snapshot snapshot = Objects.requireNonNullElse(latest, given);
     applied = snapshot;
     lastPlan = null;
-    List<Backend> desired = requests.withEjections(Backend.all(settings, snapshot, written::addTo));
+    List<Backend> desired =
+        requests.withEjections(Backend.all(settings, snapshot, this::addWritten));
     Set<String> done = new LinkedHashSet<>();
     String state;
     List<RunningServer> actual;
@@ -407,7 +401,7 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   private Result updateCompletely(Snapshot snapshot, @Nullable Inputs inputs, long begin)
       throws LiveUpdateException, InterruptedException {
-    written.read();
+    settings.file().ifPresent(file -> written = Backend.written(file).names());
     boolean current = runsCurrentFile();
     Servers servers = updateServers(snapshot);
     List<Backend> desired = servers.desired;

@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * is cancelled before any response is a failure.
  *
  * <p>{@code RequestCountingIT} has the table of cases from which the rules are derived.
+ *
+ * <p>Up to ten unfinished responses await their outcome, and further ones count as successes at
+ * once. If such a response breaks off, its failure replaces another request's success, or is lost.
+ * In TCP mode, a failed connect that spans a reading can count as both a success and a failure.
  */
 final class RequestCounter {
   /**
@@ -98,7 +102,15 @@ final class RequestCounter {
 
   /** Returns whether {@code clear counters all} has lowered a counter. */
   boolean isResetIn(ServerStatistics row) {
-    return Arrays.stream(Counter.values()).anyMatch(counter -> rise(row, counter) < 0);
+    if (last == null) {
+      return false;
+    }
+    for (Counter counter : last.counters().keySet()) {
+      if (rise(row, counter) < 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns whether requests have ended whose outcome needs another reading. */
@@ -113,7 +125,8 @@ final class RequestCounter {
 
   /** Returns the requests since the previous reading. */
   Sample next(ServerStatistics row) {
-    Sample sample = row.isHttp() ? requests(row) : connections(row);
+    boolean isUnused = row.isUnused() && (last == null || last.isUnused());
+    Sample sample = isUnused ? Sample.NONE : row.isHttp() ? requests(row) : connections(row);
     last = row;
     return sample;
   }

@@ -3,11 +3,7 @@ package io.github.serfhandler.haproxy;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestReport;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
@@ -40,7 +36,6 @@ public final class RequestMonitor {
   private volatile Map<Path, HaproxyUpdater> updaters = Map.of();
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
-  private final UpdateWatches watches = new UpdateWatches();
   private final Trigger polls = new Trigger();
   private final Trigger problemChanges = new Trigger();
   private final Tracked<Set<InetSocketAddress>> impaired = new Tracked<>(Set.of());
@@ -63,7 +58,8 @@ public final class RequestMonitor {
     Map<Path, HaproxyUpdater> next = new LinkedHashMap<>();
     for (FileSpec file : files) {
       if (file.live().orElse(null) instanceof HaproxyUpdater updater) {
-        Optional.ofNullable(updaters.get(file.path())).ifPresent(updater::resumeRequests);
+        Optional.ofNullable(updaters.get(file.path()))
+            .ifPresent(earlier -> updater.requests.resume(earlier.requests));
         next.put(file.path(), updater);
       }
     }
@@ -98,7 +94,7 @@ public final class RequestMonitor {
   private void logChanges(Path file, HaproxyUpdater updater) {
     Set<String> before = logged.getOrDefault(file, Set.of());
     Set<String> current = new HashSet<>();
-    for (Problem problem : updater.problems()) {
+    for (Problem problem : updater.requests.problems()) {
       current.add(problem.text());
       if (!before.contains(problem.text())) {
         log.log(Level.WARNING, problem.toString());
@@ -113,14 +109,22 @@ public final class RequestMonitor {
     }
   }
 
-  private Stream<ServiceTraffic> services() {
-    return updaters.values().stream().flatMap(updater -> updater.traffic().stream());
+  /** Returns whether this node updates any HAProxy through its socket. */
+  public boolean hasBalancers() {
+    return !updaters.isEmpty();
+  }
+
+  /** Returns the traffic of each backend. */
+  public Stream<ServiceTraffic> services() {
+    return updaters.values().stream().flatMap(updater -> updater.requests.traffic().stream());
   }
 
   /** Returns the outliers, the failing services and the ejections that have no effect. */
   public List<Problem> problems() {
     problemChanges.track();
-    return updaters.values().stream().flatMap(updater -> updater.problems().stream()).toList();
+    return updaters.values().stream()
+        .flatMap(updater -> updater.requests.problems().stream())
+        .toList();
   }
 
   /** Returns the {@link ServiceTraffic#failoverProblem} of each service. */
@@ -142,7 +146,9 @@ public final class RequestMonitor {
   private synchronized void updateEjections() {
     long now = System.nanoTime();
     List<ServiceTraffic> sampled =
-        updaters.values().stream().flatMap(updater -> updater.sampledTraffic().stream()).toList();
+        updaters.values().stream()
+            .flatMap(updater -> updater.requests.sampledTraffic().stream())
+            .toList();
     impaired.set(
         sampled.stream()
             .flatMap(service -> service.impaired(now).stream())
@@ -176,39 +182,11 @@ public final class RequestMonitor {
     return impaired.get();
   }
 
-  /** Adds to a response about the reachability of some nodes whether HAProxy has had requests. */
-  public byte[] markObserver(byte[] response, Set<String> nodes) {
-    long now = System.nanoTime();
-    byte[] marked =
-        services().anyMatch(service -> service.isObservedOn(nodes, now))
-            ? RequestQuery.markObserver(response, RequestQuery.NAME)
-            : response;
-    return services().anyMatch(service -> service.isObserved(now))
-        ? RequestQuery.markObserver(marked, TrafficQuery.NAME)
-        : marked;
-  }
-
-  /** Returns the response to the coordinator of a rolling update; empty without a load balancer. */
-  public byte[] report(TrafficQuery query) {
-    return updaters.isEmpty()
-        ? new byte[0]
-        : watches.report(query, services().toList(), System.nanoTime()).payload();
-  }
-
-  /** Returns the response to a coordinator of an earlier release. */
-  public byte[] answer(RequestQuery query) {
-    long now = System.nanoTime();
-    return RequestReport.payload(
-        services()
-            .filter(service -> service.isObservedOn(query.nodes().keySet(), now))
-            .map(service -> service.report(query, now))
-            .toList());
-  }
-
   /** Adds the metrics of each backend. */
   public void collect(MetricSink sink) {
     updaters.forEach(
-        (file, updater) -> updater.traffic().forEach(one -> one.collect(file.toString(), sink)));
+        (file, updater) ->
+            updater.requests.traffic().forEach(one -> one.collect(file.toString(), sink)));
   }
 
   /** Stops polling, and ends all ejections, because nothing would retry those instances. */

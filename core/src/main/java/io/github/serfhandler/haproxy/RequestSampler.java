@@ -103,6 +103,11 @@ final class RequestSampler {
     /** See {@link Sample#skipped}. */
     int skipped;
 
+    /**
+     * Whether one of the {@link #servers} {@linkplain RequestCounter#needsReading needs a reading}.
+     */
+    boolean hasPendingOutcomes;
+
     boolean hasMoreOpen;
     @Nullable Long errorAt;
 
@@ -127,10 +132,7 @@ final class RequestSampler {
 
     /** Returns whether a verdict or the outcome of a request depends on the next reading. */
     boolean needsReading() {
-      return sampledAt != null
-          && (traffic.hasVerdict()
-              || !leaks.isEmpty()
-              || servers.values().stream().anyMatch(RequestCounter::needsReading));
+      return sampledAt != null && (traffic.hasVerdict() || !leaks.isEmpty() || hasPendingOutcomes);
     }
 
     /** Returns whether requests have begun, have ended, or wait for a response. */
@@ -187,6 +189,7 @@ final class RequestSampler {
     return backends.values().stream().filter(watched -> watched.sampledAt != null);
   }
 
+  /** Returns the outliers, the failing services and the ejections that have no effect. */
   List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     for (Watched watched : sampled().toList()) {
@@ -288,7 +291,7 @@ final class RequestSampler {
       }
       Map<String, Instance> wanted = watched.wanted();
       Set<Instance> before = watched.traffic.ejected();
-      needsUpdate |= findLeaks(watched, wanted, rows, now);
+      needsUpdate |= !before.isEmpty() && findLeaks(watched, wanted, rows, now);
       suspects.addAll(
           watched.traffic.record(samples(watched, wanted, rows), unserved, isEjecting, now));
       Set<Instance> ejected = watched.traffic.ejected();
@@ -322,6 +325,7 @@ final class RequestSampler {
         watched.backend = null;
         watched.mismatch = new ProtocolMismatch();
         watched.servers = Map.of();
+        watched.hasPendingOutcomes = false;
         watched.unserved = new UnservedCounter();
         watched.startsAtZero = !process.isEmpty();
       }
@@ -391,7 +395,7 @@ final class RequestSampler {
       Watched watched, Map<String, Instance> wanted, List<ServerStatistics> rows) {
     Map<Instance, Sample> samples = new LinkedHashMap<>();
     Map<String, RequestCounter> next = new HashMap<>();
-    Mode mode = settings.mode(watched.service, Backend.isH2c(watched.desired));
+    watched.hasPendingOutcomes = false;
     for (ServerStatistics row : rows) {
       RequestCounter counter = watched.servers.get(row.name());
       ServerStatistics last = counter == null ? null : counter.last();
@@ -399,14 +403,15 @@ final class RequestSampler {
       boolean isKnown =
           last == null ? watched.startsAtZero : instance == null || row.continues(last);
       if (counter == null || counter.isResetIn(row)) {
-        counter = new RequestCounter(mode == Mode.GRPC);
+        counter = newCounter(watched);
       } else if (!isKnown) {
         // The requests may belong to the previous instance in this slot.
         watched.traffic.addDeparted(counter.next(row).ended());
-        counter = new RequestCounter(mode == Mode.GRPC);
+        counter = newCounter(watched);
       }
       next.put(row.name(), counter);
       Sample sample = isKnown ? counter.next(row) : counter.skip(row);
+      watched.hasPendingOutcomes |= counter.needsReading();
       if (instance == null) {
         watched.traffic.addDeparted(sample.ended());
       } else {
@@ -417,6 +422,11 @@ final class RequestSampler {
     watched.skipped = 0;
     watched.startsAtZero = false;
     return samples;
+  }
+
+  private RequestCounter newCounter(Watched watched) {
+    Mode mode = settings.mode(watched.service, Backend.isH2c(watched.desired));
+    return new RequestCounter(mode == Mode.GRPC);
   }
 
   /**

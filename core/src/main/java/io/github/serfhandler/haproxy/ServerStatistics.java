@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The counters of a server or a backend in {@code show stat} (management guide, 9.1). Immutable.
@@ -17,6 +17,7 @@ import java.util.function.UnaryOperator;
  * @param isMarkedDown see {@link RunningServer#isMarkedDown}
  * @param hasCookie whether a cookie keeps clients at their servers
  * @param open the number of attempts that are in progress
+ * @param counters the counters that are not zero
  */
 record ServerStatistics(
     long backendId,
@@ -30,6 +31,14 @@ record ServerStatistics(
     long weight,
     long open,
     Map<Counter, Long> counters) {
+
+  private static final String SPARE_ENDPOINT = endpoint(HaproxyRenderer.PLACEHOLDER_ADDRESS);
+
+  /** Each column, with the counter to which it is added. */
+  private static final List<Map.Entry<String, Counter>> COLUMNS =
+      Stream.of(Counter.values())
+          .flatMap(one -> Stream.of(one.columns.split(" ", -1)).map(name -> Map.entry(name, one)))
+          .toList();
 
   /** The events that HAProxy 2.6 and 3.0 count for a server. A request can cause several. */
   enum Counter {
@@ -67,8 +76,14 @@ record ServerStatistics(
     return isUp || isMarkedDown;
   }
 
+  /** Returns whether there has been no request since the counters were zero. */
+  boolean isUnused() {
+    return counters.isEmpty() && open == 0;
+  }
+
   long count(Counter counter) {
-    return counters.getOrDefault(counter, 0L);
+    Long count = counters.get(counter);
+    return count == null ? 0 : count;
   }
 
   /** Returns a number that rises with each event that may be a failed request. */
@@ -94,32 +109,42 @@ record ServerStatistics(
     StatisticsReader reader = new StatisticsReader(response);
     while (reader.next()) {
       if (reader.has("mode")) {
-        rows.add(of(reader::field));
+        rows.add(of(reader));
       }
     }
     return rows;
   }
 
-  private static ServerStatistics of(UnaryOperator<String> row) {
-    Map<Counter, Long> counters = new EnumMap<>(Counter.class);
-    for (Counter counter : Counter.values()) {
-      counters.put(counter, sum(row, counter.columns.split(" ", -1)));
-    }
-    String status = row.apply("status");
+  private static ServerStatistics of(StatisticsReader row) {
+    // Most rows are spare servers, which need no parsing beyond their names and states.
+    boolean isSpare =
+        row.number("stot") == 0 && row.field("addr").equals(HaproxyRenderer.PLACEHOLDER_ADDRESS);
+    String status = row.field("status");
     return new ServerStatistics(
-        sum(row, "iid"),
-        row.apply("pxname"),
-        row.apply("svname"),
-        endpoint(row.apply("addr")),
-        row.apply("mode").equals("http"),
+        row.number("iid"),
+        row.field("pxname"),
+        row.field("svname"),
+        isSpare ? SPARE_ENDPOINT : endpoint(row.field("addr")),
+        row.field("mode").equals("http"),
         status.startsWith("UP") || status.equals("no check"),
         status.startsWith("DOWN")
-            && sum(row, "uweight") == 0
-            && row.apply("check_status").isEmpty(),
-        !row.apply("cookie").isEmpty(),
-        sum(row, "uweight"),
-        sum(row, "scur"),
-        Collections.unmodifiableMap(counters));
+            && row.number("uweight") == 0
+            && row.field("check_status").isEmpty(),
+        !row.field("cookie").isEmpty(),
+        row.number("uweight"),
+        row.number("scur"),
+        isSpare ? Map.of() : counters(row));
+  }
+
+  private static Map<Counter, Long> counters(StatisticsReader row) {
+    Map<Counter, Long> counters = new EnumMap<>(Counter.class);
+    for (Map.Entry<String, Counter> column : COLUMNS) {
+      long count = row.number(column.getKey());
+      if (count != 0) {
+        counters.merge(column.getValue(), count, Long::sum);
+      }
+    }
+    return Collections.unmodifiableMap(counters);
   }
 
   private static String endpoint(String text) {
@@ -129,18 +154,5 @@ record ServerStatistics(
             ? null
             : Addresses.parse(text.substring(0, colon).replace("[", "").replace("]", ""));
     return addr == null ? "" : Addresses.text(addr) + ' ' + text.substring(colon + 1);
-  }
-
-  private static long sum(UnaryOperator<String> row, String... names) {
-    long sum = 0;
-    for (String name : names) {
-      String text = row.apply(name);
-      try {
-        sum += text.isEmpty() ? 0 : Long.parseLong(text);
-      } catch (NumberFormatException e) {
-        return 0; // Like a counter that this version of HAProxy does not have.
-      }
-    }
-    return sum;
   }
 }

@@ -113,7 +113,7 @@ public record BatchQuery(
     }
     return content.isEmpty()
         ? List.of()
-        : ChangeSet.ofMultiKey(update()).updates().stream()
+        : ChangeSet.of(update()).updates().stream()
             .map(part -> about(part.key(), part.version(), part.content()))
             .toList();
   }
@@ -145,11 +145,6 @@ public record BatchQuery(
    */
   public String signedText() {
     return window + ", " + batch;
-  }
-
-  /** Returns the payload of the query. */
-  public byte[] payload(Optional<String> signature) {
-    return payload(signature, Authorship.UNKNOWN, Long.MAX_VALUE);
   }
 
   /** Returns the message with the unsigned fields of {@link Signed}. */
@@ -226,10 +221,7 @@ public record BatchQuery(
               Duration.ofSeconds(message.required("w").asLong()),
               Json.number(message, "d"),
               Json.number(message, "m"),
-              message.member("o").stream()
-                  .flatMap(all -> all.asArray().elements().stream())
-                  .map(JsonValue::asText)
-                  .toList(),
+              Json.texts(Json.array(message, "o")),
               message.member("u").isPresent());
       if (version.deleted() && query.window().stages()) {
         throw new RejectedException("invalid rolling update message: field c is missing");

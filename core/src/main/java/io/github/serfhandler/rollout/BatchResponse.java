@@ -131,21 +131,9 @@ public record BatchResponse(
     return shorten(reason, added.length()) + "; " + remedy;
   }
 
-  /** Creates a response without evidence. */
-  public BatchResponse(
-      State state,
-      boolean usesKey,
-      int batch,
-      long seconds,
-      String reason,
-      boolean isFaulty,
-      boolean isNew) {
-    this(state, usesKey, batch, seconds, reason, isFaulty, isNew, Optional.empty());
-  }
-
   /** Creates a response for a content with no known fault and a key that already has a value. */
   public BatchResponse(State state, boolean usesKey, int batch, long seconds, String reason) {
-    this(state, usesKey, batch, seconds, reason, false, false);
+    this(state, usesKey, batch, seconds, reason, false, false, Optional.empty());
   }
 
   /**

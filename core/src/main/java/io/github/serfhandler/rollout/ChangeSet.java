@@ -72,11 +72,14 @@ record ChangeSet(List<Update> updates) {
   }
 
   /**
-   * Returns the set that an update of the synthetic key represents.
+   * Returns the set that an update represents.
    *
    * @throws RejectedException if the update is invalid
    */
-  static ChangeSet ofMultiKey(Update update) {
+  static ChangeSet of(Update update) {
+    if (!isMultiKey(update.key()) || update.isDeletion()) {
+      return new ChangeSet(List.of(update));
+    }
     JsonObject content = update.content().orElseThrow();
     if (content.size() > MAX_KEYS) {
       throw new RejectedException("more than " + MAX_KEYS + " keys in one update");

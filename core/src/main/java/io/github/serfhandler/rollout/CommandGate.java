@@ -25,12 +25,12 @@ final class CommandGate implements AutoCloseable {
 
   private record Run(int batch, WorkerThread worker, CompletableFuture<ProgramResult> result) {}
 
-  private final Program program;
+  private final RolloutCoordinator.Options options;
   private final RolloutCoordinator.Observer observer;
   private volatile @Nullable Run run;
 
-  CommandGate(Program program, RolloutCoordinator.Observer observer) {
-    this.program = program;
+  CommandGate(RolloutCoordinator.Options options, RolloutCoordinator.Observer observer) {
+    this.options = options;
     this.observer = observer;
   }
 
@@ -38,11 +38,15 @@ final class CommandGate implements AutoCloseable {
    * Starts the command once for each batch, and fails the rollout if the command has failed.
    *
    * @param mayStart whether the batch has passed all other gates
-   * @return why the batch must wait; empty if the command has succeeded
+   * @return why the batch must wait; empty if the command has succeeded, or there is none
    */
   String verify(Update update, Rollout rollout, Catalog members, boolean mayStart) {
+    if (options.verify().isEmpty()) {
+      return "";
+    }
     if (mayStart && (run == null || run.batch != rollout.batch())) {
       close();
+      Program program = Program.of(options.verify(), options.timeout());
       run = start(rollout.batch(), program.with(environment(update, rollout, members)));
     }
     if (run == null || run.batch != rollout.batch() || !run.result.isDone()) {
@@ -57,7 +61,7 @@ final class CommandGate implements AutoCloseable {
           "the verification command "
               + switch (result.end()) {
                 case EXITED -> "exited with status " + result.status();
-                case TIMED_OUT -> "timed out after %d s".formatted(program.timeout().toSeconds());
+                case TIMED_OUT -> "timed out after %d s".formatted(options.timeout().toSeconds());
                 case NOT_STARTED -> "cannot be started: " + result.problem();
               });
     }
@@ -66,10 +70,7 @@ final class CommandGate implements AutoCloseable {
 
   private static Map<String, String> environment(Update update, Rollout rollout, Catalog members) {
     List<String> nodes = rollout.latestNodes();
-    List<Update> parts =
-        ChangeSet.isMultiKey(update.key())
-            ? ChangeSet.ofMultiKey(update).updates()
-            : List.of(update);
+    List<Update> parts = ChangeSet.of(update).updates();
     return Map.of(
         "ROLLOUT_PRODUCT",
         update.key().product(),

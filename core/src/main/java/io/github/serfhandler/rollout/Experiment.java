@@ -99,9 +99,7 @@ final class Experiment {
   /** Returns whether all updated services are affected, and have instances without the version. */
   boolean isShared(Set<String> affected) {
     Set<String> updated = new HashSet<>();
-    peers.all().stream()
-        .filter(peer -> peer.isOffered)
-        .forEach(peer -> updated.addAll(peer.served));
+    peers.offered().forEach(peer -> updated.addAll(peer.served));
     return !updated.isEmpty()
         && updated.stream()
             .allMatch(service -> affected.contains(service) && !unchanged(service).isEmpty());
@@ -109,8 +107,7 @@ final class Experiment {
 
   /** Returns whether a service of an updated node has had no instance in rotation. */
   boolean isBlind() {
-    return peers.all().stream()
-        .filter(peer -> peer.isOffered)
+    return peers.offered().stream()
         .flatMap(peer -> peer.down.stream())
         .anyMatch(service -> peers.serving(service).isEmpty());
   }
@@ -180,7 +177,7 @@ final class Experiment {
   private void compareHealth(Rollout rollout, long now) {
     isCauseUnclear = false;
     Peer uncompared = null;
-    for (Peer peer : peers.all().stream().filter(Peer::isBroken).toList()) {
+    for (Peer peer : peers.select(Peer::isBroken)) {
       boolean hasRelapsed = Objects.requireNonNull(peer.answer).seconds() == BatchResponse.RELAPSED;
       for (String service : peer.served) {
         List<Peer> unchanged = unchanged(service);

@@ -1,15 +1,11 @@
 package io.github.serfhandler.rollout;
 
-import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
-import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.TrafficReport;
+import io.github.serfhandler.haproxy.traffic.Aliases;
+import io.github.serfhandler.rollout.RequestQuery.Phase;
+import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
 import io.github.serfhandler.rollout.RolloutCoordinator.Host;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
@@ -130,13 +126,13 @@ final class LoadBalancers {
             aliases.addAll(report.canaries());
           });
     }
-    return node -> aliases.contains(TrafficQuery.alias(node));
+    return node -> aliases.contains(Aliases.of(node));
   }
 
   void add(Batch batch) {
     batches.add(batch);
     updatedNodes += batch.nodes.size();
-    batch.nodes.forEach(node -> names.put(TrafficQuery.alias(node), node));
+    batch.nodes.forEach(node -> names.put(Aliases.of(node), node));
     for (Balancer one : balancers.values()) {
       one.report = TrafficReport.NONE;
       one.reportedAt = null;
@@ -213,18 +209,14 @@ final class LoadBalancers {
         batch,
         phase,
         offset,
-        batch.nodes.stream()
-            .skip(first)
-            .limit(TrafficQuery.MAX_NODES)
-            .map(TrafficQuery::alias)
-            .toList());
+        batch.nodes.stream().skip(first).limit(TrafficQuery.MAX_NODES).map(Aliases::of).toList());
   }
 
   private TrafficQuery query(
       Update update, Batch batch, Phase phase, int offset, List<String> nodes) {
     return new TrafficQuery(
         update.key().product(),
-        TrafficQuery.alias(update + update.version().sha256()),
+        Aliases.of(update + update.version().sha256()),
         coordinator,
         batch.number,
         batch.times(phase, host.nanoTime()),
@@ -235,13 +227,7 @@ final class LoadBalancers {
   }
 
   private void ask(TrafficQuery query, BiConsumer<String, TrafficReport> receiver) {
-    send(
-        Queries.TRAFFIC.request(query),
-        select(one -> !one.isLegacy),
-        (name, response) ->
-            Queries.TRAFFIC
-                .response(name, response)
-                .ifPresent(report -> receiver.accept(name, report)));
+    send(RolloutQueries.TRAFFIC, query, select(one -> !one.isLegacy), receiver);
   }
 
   /** Names the latest nodes, as far as they fit; {@link #gaps} reports that limit. */
@@ -258,20 +244,15 @@ final class LoadBalancers {
       batches.get(i).nodes.forEach(node -> nodes.putIfAbsent(node, times));
     }
     send(
-        Queries.REQUESTS.request(new RequestQuery(nodes)),
+        RolloutQueries.REQUESTS,
+        new RequestQuery(nodes),
         legacy,
-        (name, response) ->
-            Queries.REQUESTS
-                .response(name, response)
-                .ifPresent(
-                    reports ->
-                        record(
-                            Objects.requireNonNull(balancers.get(name)),
-                            TrafficReport.of(reports))));
+        (name, reports) ->
+            record(Objects.requireNonNull(balancers.get(name)), TrafficReport.of(reports)));
   }
 
-  private void send(
-      QueryRequest.Builder request, Set<String> nodes, BiConsumer<String, Payload> receiver) {
+  private <Q, R> void send(
+      QueryType<Q, R> type, Q query, Set<String> nodes, BiConsumer<String, R> receiver) {
     if (nodes.isEmpty()) {
       return;
     }
@@ -283,6 +264,7 @@ final class LoadBalancers {
             one.silences++;
           }
         });
+    QueryRequest.Builder request = type.request(query);
     // Without a filter, the query reaches all nodes, and only load balancers respond.
     if (QueryRequest.hasRoom(request.build().payload(), nodes)) {
       request.filterNodes(nodes);
@@ -293,7 +275,7 @@ final class LoadBalancers {
         expected,
         (name, response) -> {
           if (nodes.contains(name)) {
-            receiver.accept(name, response);
+            type.response(name, response).ifPresent(decoded -> receiver.accept(name, decoded));
           }
         });
   }

@@ -1,7 +1,6 @@
 package io.github.serfhandler.rollout;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -14,8 +13,6 @@ import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Severity;
-import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.BatchResponse.State;
 import io.github.serfhandler.rollout.NodeEffects.Observation;
 import io.github.serfhandler.rollout.RolloutParticipant.Action;
@@ -60,27 +57,6 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
    */
   private static final int MAX_KEYS = 1000;
 
-  /** How long a problem is shown after this node has rolled a version back. */
-  private static final long FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
-
-  private static final long SILENCE_NANOS = RolloutParticipant.TAKEOVER_DELAY.toNanos();
-
-  /**
-   * How long a rollback is shown as in progress after the last query. The publisher does not
-   * announce the end of a rollback; it just stops querying.
-   */
-  private static final long ROLLBACK_NANOS = Rollout.ROUND.multipliedBy(2).toNanos();
-
-  /**
-   * A publisher that repeats its initial query within this time has not yet been accepted by all
-   * nodes.
-   */
-  private static final long ASKED_AGAIN_NANOS =
-      Rollout.ROUND.multipliedBy(3).dividedBy(4).toNanos();
-
-  /** The time within which a version that all nodes accept reaches its first batch. */
-  private static final long FIRST_BATCH_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
-
   /** How long fetched content is kept after the last message about it. */
   private static final long KEEP_NANOS = RolloutParticipant.PUBLISHER_TIMEOUT.toNanos();
 
@@ -105,161 +81,8 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private final Tracked<List<RolloutProgress>> progress = new Tracked<>(List.of());
   private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
-  /** The state of one key's rolling update on this node. */
-  private static final class KeyRollout {
-    final RolloutParticipant participant;
-
-    /**
-     * The last change of the key; null before the first change, and once the node is healthy again
-     * after a rollback.
-     */
-    NodeEffects.@Nullable Change change;
-
-    /**
-     * The last version that was validated. The next fields hold its publisher and the reason for
-     * its rejection, which is empty if it was accepted.
-     */
-    @Nullable Version checked;
-
-    String checkedFor = "";
-
-    String rejection = "";
-
-    /** The progress according to the last message; null if the rolling update has ended. */
-    @Nullable RolloutProgress progress;
-
-    /**
-     * The version that this node last accepted before any batch had started; null if there is none.
-     */
-    @Nullable RolloutProgress accepted;
-
-    long acceptedAt;
-
-    /** When the last message arrived. */
-    long heardAt;
-
-    /** Why this node rolled the last version back; empty if the rollback was requested. */
-    String failure = "";
-
-    /** Whether the key's published version came from a configuration source at the rollback. */
-    boolean isFromSource;
-
-    long failedAt;
-
-    /** The published version at the last check; only valid if {@code isKnown}. */
-    @Nullable Version lastPublished;
-
-    boolean isKnown;
-
-    /** Why the last attempt to restore the published version failed; empty if it succeeded. */
-    String storeProblem = "";
-
-    /** The phase of a rolling update that the history has last received. */
-    String phase = "";
-
-    /** The history's entry for the end of the rollback in progress; otherwise empty. */
-    String end = "";
-
-    /**
-     * When fetched content that this node may be keeping was last needed; null if there is none.
-     */
-    @Nullable Long offeredAt;
-
-    /** Why the last attempt to fetch the content failed; empty if none has failed. */
-    volatile String fetchProblem = "";
-
-    KeyRollout(RolloutParticipant participant) {
-      this.participant = participant;
-    }
-
-    void accept(RolloutProgress next, long now) {
-      if (accepted == null || now - acceptedAt >= FIRST_BATCH_NANOS) {
-        accepted = next;
-        acceptedAt = now;
-      }
-    }
-
-    /**
-     * Returns the rolling update of this key for which another key must wait; null if there is
-     * none. If two rolling updates start at the same time, nodes hear of them in different orders.
-     * Both publishers then retry, and the key whose name sorts first proceeds.
-     */
-    @Nullable RolloutProgress waitsFor(Key key, Key other, long now) {
-      StagedVersion staged = participant.stagedVersion();
-      if (staged != null
-          && participant.isStaged()) { // The rolling update may have lost its coordinator.
-        return new RolloutProgress(key, staged.version().number(), 1, 0, staged.from(), false);
-      } else if (progress != null || accepted == null) {
-        return progress == null || progress.isReturn() ? null : progress;
-      }
-      boolean goesFirst = accepted.key().name().compareTo(other.name()) < 0;
-      return now - acceptedAt < (goesFirst ? FIRST_BATCH_NANOS : ASKED_AGAIN_NANOS)
-          ? accepted
-          : null;
-    }
-
-    /** Discards state that has become obsolete. */
-    void forget(@Nullable Version published, long now) {
-      participant.published(published);
-      boolean isOver =
-          progress != null && published != null && published.number() >= progress.version();
-      boolean isReturn = progress != null && progress.isReturn();
-      if (isOver || now - heardAt >= (isReturn ? ROLLBACK_NANOS : SILENCE_NANOS)) {
-        progress = null;
-      }
-      // A version published without a rolling update can have a lower number than the rolled-back
-      // one.
-      boolean isReplaced = isKnown && !Objects.equals(published, lastPublished);
-      if (participant.stagedVersion() == null
-          || participant.isStaged()
-          || isReplaced
-          || now - failedAt >= FAILURE_NANOS) {
-        failure = "";
-      }
-      isKnown = true;
-      lastPublished = published;
-    }
-
-    boolean isOver() {
-      return change == null && progress == null && failure.isEmpty() && end.isEmpty();
-    }
-
-    void addProblems(Key key, long now, List<Problem> problems) {
-      StagedVersion staged = participant.stagedVersion();
-      if (staged == null) {
-        return;
-      }
-      String name = "%s version %d ".formatted(key, staged.version().number());
-      if (participant.isStaged() && now - heardAt >= SILENCE_NANOS) {
-        problems.add(
-            Problem.warning(
-                    ProblemCode.ROLLOUT_ORPHANED,
-                    name + "is staged, but its rolling update has no coordinator")
-                .because(
-                    "the publisher on %s has exited or cannot reach all nodes; without it, the nodes roll back to the published version automatically"
-                        .formatted(staged.from()))
-                .fix(
-                    "publish it again to resume the update, or abort it: serf-handler config rollback %s %s"
-                        .formatted(key.product(), key.name()))
-                .naming(key.toString()));
-      } else if (!failure.isEmpty()) {
-        // A completed rollback is only a note. Anything that is still unhealthy is reported
-        // separately.
-        Severity severity = participant.isRollingBack(now) ? Severity.WARNING : Severity.NOTE;
-        problems.add(
-            Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was rolled back")
-                .because(failure)
-                .fix(
-                    isFromSource
-                        ? "correct the value in its configuration source"
-                        : "correct the value or the cause of the failure, and publish it again with --rolling")
-                .naming(key.toString()));
-      }
-    }
-  }
-
   /**
-   * Restores the staged versions that an earlier process left behind, and starts the thread.
+   * Restores the staged versions that an earlier process left behind.
    *
    * @param stagingDelay how long a node that requires signatures stages no version, because it may
    *     not yet know which versions were rolled back; see {@link RollbackMarker}
@@ -273,19 +96,6 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       LongSupplier nanoTime,
       Logger log)
       throws InterruptedException {
-    this(replica, effects, stagingDelay, clock, nanoTime, log, true);
-  }
-
-  /** For tests, which call {@link #step} themselves. */
-  NodeRollouts(
-      Replica replica,
-      NodeEffects effects,
-      Duration stagingDelay,
-      Clock clock,
-      LongSupplier nanoTime,
-      Logger log,
-      boolean starts)
-      throws InterruptedException {
     this.replica = replica;
     this.effects = effects;
     this.clock = clock;
@@ -297,26 +107,27 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         restore(staged.getKey(), staged.getValue());
       }
       // Roll back before files are rendered from the version and programs are started with them.
-      for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
-        RolloutParticipant participant = entry.getValue().participant;
+      for (KeyRollout known : keys.values()) {
+        RolloutParticipant participant = known.participant;
         if (participant.due(nanoTime.getAsLong()) == Action.ROLL_BACK) {
-          rollBackTogether(entry.getKey(), participant.reason(), "");
+          rollBackTogether(known.key, participant.reason(), "");
         }
       }
       // Content left behind by an earlier process or by a command.
       for (Key key : replica.store().offered()) {
-        keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant())).offeredAt =
-            nanoTime.getAsLong();
+        rollout(key).offeredAt = nanoTime.getAsLong();
       }
     }
-    if (starts) {
-      worker.start("node-rollouts", this::step, log);
-    }
+  }
+
+  /** Starts the thread. */
+  public void start() {
+    worker.start("node-rollouts", this::step, log);
   }
 
   @GuardedBy("this")
   private void restore(Key key, StagedVersion staged) {
-    KeyRollout known = new KeyRollout(new RolloutParticipant());
+    KeyRollout known = rollout(key);
     long now = nanoTime.getAsLong();
     long silent = Math.max(0, clock.millis() - replica.store().stagedTouchMillis(key));
     known.heardAt = now - Duration.ofMillis(silent).toNanos();
@@ -325,7 +136,6 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       known.change = effects.resume(key, staged);
       replica.store().readers().track(key);
     }
-    keys.put(key, known);
   }
 
   @Override
@@ -338,7 +148,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       boolean isFull = keys.size() >= MAX_KEYS;
       keys.values().removeIf(one -> isFull && one.participant.stagedVersion() == null);
       BatchQuery complete = withKeptContent(query);
-      complete.parts().forEach(part -> recordPhase(part, message.note()));
+      complete
+          .parts()
+          .forEach(part -> rollout(part.key()).recordPhase(part, message.note(), history));
       try {
         answer = answer(complete, message.base(), self);
       } finally {
@@ -351,32 +163,12 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
 
   @GuardedBy("this")
   private KeyRollout rollout(Key key) {
-    return keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant()));
+    return keys.computeIfAbsent(key, KeyRollout::new);
   }
 
   /** Sets the receiver of sentences for the history. It must not block. */
   public void onChange(BiConsumer<Key, String> receiver) {
     history = receiver;
-  }
-
-  @GuardedBy("this")
-  private void recordPhase(BatchQuery query, Authorship note) {
-    String name =
-        "the rolling update of %s to version %d ".formatted(query.key(), query.version().number());
-    String phase = name + (query.window().isRollback() ? "is being rolled back" : "was started");
-    KeyRollout known = rollout(query.key());
-    boolean isNew =
-        query.window().isRollback()
-            ? !known.phase.equals(phase)
-            : query.window().stages() && !known.phase.startsWith(name);
-    // A coordinator that takes over sends windows that roll back no node.
-    if (isNew && !query.window().after().equals(query.window().until())) {
-      boolean isRollback = query.window().isRollback();
-      known.phase = phase;
-      known.end = isRollback ? name + "has ended with a rollback" : "";
-      String from = note.by().isEmpty() ? " from " + query.from() : "";
-      history.accept(query.key(), phase + from + note.describe());
-    }
   }
 
   /**
@@ -536,17 +328,16 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       return "";
     }
     long now = nanoTime.getAsLong();
-    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
-      Key key = entry.getKey();
-      KeyRollout each = entry.getValue();
+    for (KeyRollout known : keys.values()) {
+      Key key = known.key;
       if (!key.product().equals(query.key().product())) {
         continue;
-      } else if (each.participant.isRollingBack(now)) {
+      } else if (known.participant.isRollingBack(now)) {
         return key + " was rolled back, and a node has not recovered yet; try again shortly";
       } else if (together.contains(key)) {
         continue;
       }
-      RolloutProgress other = each.waitsFor(key, query.key(), now);
+      RolloutProgress other = known.waitsFor(query.key(), now);
       Version published = other == null ? null : published(key);
       if (other != null && (published == null || published.number() < other.version())) {
         return "rolling update of %s to version %d is in progress, started on %s; wait for it, or abort it: serf-handler config rollback %s %s"
@@ -573,7 +364,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       throws InterruptedException {
     Action action =
         known.participant.onQuery(
-            query, published, position, rejection(known, query), nanoTime.getAsLong());
+            query, published, position, known.rejection(replica, query), nanoTime.getAsLong());
     if (action == Action.TAKE
         && replica.requiresSignature()
         && nanoTime.getAsLong() - stagesFrom < 0) {
@@ -586,7 +377,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     if (action == Action.TAKE) {
       stage(known, query, together);
     } else if (action == Action.ROLL_BACK) {
-      rollBack(query.key(), known);
+      rollBack(known);
     }
     if (known.participant.isStaged()) {
       replica.store().touchStaged(query.key());
@@ -625,21 +416,6 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     return sum;
   }
 
-  /**
-   * Returns why this node rejects a version; empty if it accepts it. The version is validated once
-   * per publisher.
-   */
-  private String rejection(KeyRollout known, BatchQuery query) throws InterruptedException {
-    boolean isChecked =
-        query.version().equals(known.checked) && query.publisher().equals(known.checkedFor);
-    if (query.content().isPresent() && !isChecked) {
-      known.rejection = replica.rejection(query.update()).orElse("");
-      known.checked = query.version();
-      known.checkedFor = query.publisher();
-    }
-    return query.version().equals(known.checked) ? known.rejection : "";
-  }
-
   private void stage(KeyRollout known, BatchQuery query, Set<Key> together)
       throws InterruptedException {
     Key key = query.key();
@@ -673,12 +449,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private void rollBackTogether(Key failed, String reason, String service)
       throws InterruptedException {
     RolloutParticipant first = Objects.requireNonNull(keys.get(failed)).participant;
-    Map<Key, KeyRollout> set = new TreeMap<>(keys);
-    set.entrySet()
-        .removeIf(
-            one ->
-                !one.getKey().product().equals(failed.product())
-                    || !one.getValue().participant.isStagedWith(first));
+    List<KeyRollout> set = new ArrayList<>(new TreeMap<>(keys).values());
+    set.removeIf(
+        one -> !one.key.product().equals(failed.product()) || !one.participant.isStagedWith(first));
     boolean isFault = set.size() == 1 && !first.fault().isEmpty();
     String remedy = "if you intend it to go down, add --accept=%s:stopped".formatted(service);
     boolean pauses = set.size() > 1 && !isPaused;
@@ -686,11 +459,10 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       if (pauses) {
         pause();
       }
-      for (Map.Entry<Key, KeyRollout> one : set.entrySet()) {
-        Key key = one.getKey();
-        String why = service.isEmpty() ? reason : BatchResponse.withRemedy(key, reason, remedy);
-        one.getValue().participant.explain(why, isFault);
-        rollBack(key, one.getValue());
+      for (KeyRollout one : set) {
+        String why = service.isEmpty() ? reason : BatchResponse.withRemedy(one.key, reason, remedy);
+        one.participant.explain(why, isFault);
+        rollBack(one);
       }
     } finally {
       if (pauses) {
@@ -699,7 +471,8 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     }
   }
 
-  private void rollBack(Key key, KeyRollout known) throws InterruptedException {
+  private void rollBack(KeyRollout known) throws InterruptedException {
+    Key key = known.key;
     StagedVersion staged = known.participant.stagedVersion();
     try {
       known.isFromSource = replica.store().entry(key).map(Entry::isFromStore).orElse(false);
@@ -741,28 +514,21 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     List<RolloutProgress> heard = new ArrayList<>();
     List<Problem> found = new ArrayList<>();
     observeAll();
-    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
-      Key key = entry.getKey();
-      KeyRollout known = entry.getValue();
+    for (KeyRollout known : keys.values()) {
       if (known.offeredAt != null && nanoTime.getAsLong() - known.offeredAt >= KEEP_NANOS) {
         known.offeredAt = null;
-        withdraw(key);
+        withdraw(known.key);
       }
       isBusy |= known.offeredAt != null;
       if (known.isOver()) {
         continue;
       }
 
-      boolean isSilent = nanoTime.getAsLong() - known.heardAt >= ROLLBACK_NANOS;
-      if (!known.end.isEmpty() && isSilent && !known.participant.isStaged()) {
-        history.accept(key, known.end);
-        known.phase = known.end;
-        known.end = "";
-      }
+      known.recordEnd(nanoTime.getAsLong(), history);
       if (known.progress != null) {
         heard.add(known.progress.at(known.participant.nodeState(known.progress.version())));
       }
-      known.addProblems(key, nanoTime.getAsLong(), found);
+      known.addProblems(nanoTime.getAsLong(), found);
       isBusy |= !known.isOver();
     }
     progress.set(List.copyOf(heard));
@@ -781,27 +547,22 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   @GuardedBy("this")
   private void observeAll() throws InterruptedException {
     Map<String, String> pendingWork = new HashMap<>(); // By product.
-    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
-      KeyRollout known = entry.getValue();
+    for (KeyRollout known : keys.values()) {
       if (!known.isOver()) {
-        known.forget(published(entry.getKey()), nanoTime.getAsLong());
+        known.forget(published(known.key), nanoTime.getAsLong());
       }
       if (known.change != null) {
-        known
-            .change
-            .pendingWork()
-            .ifPresent(work -> pendingWork.put(entry.getKey().product(), work));
+        known.change.pendingWork().ifPresent(work -> pendingWork.put(known.key.product(), work));
       }
     }
     Set<String> rolledBack = new HashSet<>(); // The pending work of these products is outdated.
-    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
-      String product = entry.getKey().product();
-      NodeEffects.Change change = entry.getValue().change;
+    for (KeyRollout known : keys.values()) {
+      String product = known.key.product();
+      NodeEffects.Change change = known.change;
       if (change != null && !rolledBack.contains(product)) {
         Observation seen =
-            change.observe(
-                Optional.ofNullable(pendingWork.get(product)), isDelivered(entry.getKey()));
-        if (react(entry.getKey(), entry.getValue(), change, seen) == Action.ROLL_BACK) {
+            change.observe(Optional.ofNullable(pendingWork.get(product)), isDelivered(known.key));
+        if (react(known, change, seen) == Action.ROLL_BACK) {
           rolledBack.add(product);
         }
       }
@@ -809,20 +570,20 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   }
 
   @GuardedBy("this")
-  private Action react(Key key, KeyRollout known, NodeEffects.Change change, Observation seen)
+  private Action react(KeyRollout known, NodeEffects.Change change, Observation seen)
       throws InterruptedException {
     long now = nanoTime.getAsLong();
     if (known.participant.observe(seen, now) == Action.ROLL_BACK) {
-      rollBackTogether(key, seen.reason(), seen.service());
+      rollBackTogether(known.key, seen.reason(), seen.service());
       return Action.ROLL_BACK;
     } else if (known.participant.due(now) == Action.ROLL_BACK) {
-      rollBackTogether(key, known.participant.reason(), "");
+      rollBackTogether(known.key, known.participant.reason(), "");
       return Action.ROLL_BACK;
     }
     boolean isOver = seen.effects() == Effects.WORK || !known.participant.isRollingBack(now);
     if (!known.participant.isStaged() && isOver) {
       known.change = null;
-      replica.store().readers().untrack(key);
+      replica.store().readers().untrack(known.key);
       change.end();
     }
     return Action.NONE;
@@ -853,18 +614,6 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         "serf_handler_config_rollouts_failed_total",
         "Number of staged versions that this node rolled back because of a failure.",
         failures.get());
-  }
-
-  /** Returns the versions that are currently staged on this node. */
-  public synchronized Map<Key, StagedVersion> staged() {
-    Map<Key, StagedVersion> staged = new HashMap<>();
-    keys.forEach(
-        (key, known) -> {
-          if (known.participant.isStaged()) {
-            staged.put(key, Optional.ofNullable(known.participant.stagedVersion()).orElseThrow());
-          }
-        });
-    return staged;
   }
 
   /** Stops the thread. Staged versions stay in effect, and the next process resumes them. */

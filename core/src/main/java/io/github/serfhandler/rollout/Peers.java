@@ -2,12 +2,14 @@ package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.rollout.BatchPlanner.NodePosition;
+import io.github.serfhandler.rollout.BatchResponse.Evidence;
 import io.github.serfhandler.rollout.BatchResponse.State;
 import io.github.serfhandler.rollout.Rollout.Member;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class Peers {
   static final Comparator<NodePosition> ORDER = Comparator.comparing(NodePosition::position);
+
+  /** How often silent nodes are queried, since a single query may not reach all nodes. */
+  static final int QUERY_ATTEMPTS = 5;
+
+  /** A node that has ignored this many queries runs an older release or no serf-handler. */
+  static final int MAX_QUERIES = 10;
+
+  /** The states that a node reports if it has never staged the version. */
+  private static final Set<State> WITHOUT_IT =
+      EnumSet.of(State.READY, State.FETCHING, State.REJECTED, State.OTHER);
 
   /** What is known about a node. */
   static final class Peer {
@@ -62,6 +74,44 @@ final class Peers {
 
     Peer(String name) {
       this.name = name;
+    }
+
+    /** Records a response about a key. */
+    void record(BatchResponse response, Key key, long now) {
+      boolean isFirst = answer == null || isFetching();
+      answer = response;
+      unansweredQueries = 0;
+      isNew = false;
+      if (!isFetching()) { // Otherwise a node that keeps fetching would never time out.
+        heardAt = now;
+      }
+      if (isFirst || !WITHOUT_IT.contains(response.state())) {
+        position = Window.position(name, key, response.usesKey());
+      }
+    }
+
+    /**
+     * Tests the node's evidence. An earlier release reports only whether it can verify a change.
+     */
+    boolean has(Predicate<Evidence> wanted) {
+      return answer != null
+          && wanted.test(answer.evidence().orElse(new Evidence(answer.usesKey(), false)));
+    }
+
+    /** See {@link Rollout.Batch#doubt}. */
+    Optional<String> doubt() {
+      return answer == null || answer.reason().isEmpty()
+          ? Optional.empty()
+          : Optional.of("on %s, %s".formatted(name, answer.reasonText()));
+    }
+
+    /** See {@link Rollout#ofSource}. */
+    boolean needsNoBatch(boolean isFirstSync) {
+      return answer != null && answer.isNew() && !isOffered && (isFirstSync || !answer.usesKey());
+    }
+
+    boolean isPartlyStaged() {
+      return answer != null && answer.isPartlyStaged();
     }
 
     boolean takesPart() {
@@ -195,6 +245,10 @@ final class Peers {
     return all.values();
   }
 
+  List<Peer> select(Predicate<Peer> wanted) {
+    return all.values().stream().filter(wanted).toList();
+  }
+
   /** Returns a node; null if it does not belong to the product. */
   @Nullable Peer get(String name) {
     return all.get(name);
@@ -210,20 +264,25 @@ final class Peers {
 
   /** Returns the silent nodes that have been queried fewer than {@code most} times. */
   List<Peer> silent(int most) {
-    return all.values().stream()
-        .filter(peer -> peer.isSilent() && peer.unansweredQueries < most)
-        .toList();
+    return select(peer -> peer.isSilent() && peer.unansweredQueries < most);
   }
 
   /** Returns the live nodes that have had a service in rotation. */
   List<Peer> serving(String service) {
-    return all.values().stream()
-        .filter(peer -> peer.isAlive && peer.served.contains(service))
-        .toList();
+    return select(peer -> peer.isAlive && peer.served.contains(service));
+  }
+
+  /** Returns the nodes that may have staged the version. */
+  List<Peer> offered() {
+    return select(peer -> peer.isOffered);
+  }
+
+  List<String> names(Predicate<Peer> wanted) {
+    return select(wanted).stream().map(peer -> peer.name).toList();
   }
 
   List<Peer> participants() {
-    return all.values().stream().filter(Peer::takesPart).toList();
+    return select(Peer::takesPart);
   }
 
   List<NodePosition> positions(Predicate<Peer> wanted) {
@@ -236,7 +295,7 @@ final class Peers {
 
   /** Returns the nodes that would receive the version only when it is published. */
   private List<Peer> missing() {
-    return all.values().stream().filter(peer -> !peer.isAlive || !peer.takesPart()).toList();
+    return select(peer -> !peer.isAlive || !peer.takesPart());
   }
 
   private boolean isTooMany(List<Peer> missing) {
@@ -275,9 +334,7 @@ final class Peers {
   private Stream<String> last(
       BatchPlanner planner, NodePosition node, String service, boolean isFinal) {
     List<Peer> others =
-        all.values().stream()
-            .filter(peer -> peer.down.contains(service) && !peer.name.equals(node.node()))
-            .toList();
+        select(peer -> peer.down.contains(service) && !peer.name.equals(node.node()));
     // The new version may fix an instance that is merely unhealthy, so that node is updated first.
     if (!planner.isLastInRotation(node, service)
         || (isFinal && others.stream().anyMatch(peer -> peer.isAlive && isRepairable(peer)))) {
@@ -327,6 +384,38 @@ final class Peers {
             .takeWhile(node -> !planner.isLastInRotation(node))
             .toList();
     return planner.next(free, having).stream().filter(node -> known.contains(node.node())).toList();
+  }
+
+  /**
+   * Returns, in order, the nodes of the next batch that have not responded since the given time and
+   * may have stopped. Once a node has the version, its silence counts as a failure, so a node that
+   * keeps ignoring queries now is dropped from the rolling update. After the last batch, returns
+   * such nodes of the earlier batches, whose reports of a fault may have been lost.
+   */
+  List<Peer> quiet(long since) {
+    List<Peer> quiet = new ArrayList<>();
+    List<NodePosition> next = choose();
+    if (next.isEmpty()) {
+      quiet.addAll(
+          at(
+              positions(
+                  peer ->
+                      peer.isOffered
+                          && peer.heardAt - since < 0
+                          && peer.unansweredQueries < QUERY_ATTEMPTS)));
+    }
+    boolean isChanged = false;
+    for (Peer peer : at(next)) {
+      if (!peer.isFetching() && peer.heardAt - since < 0) {
+        if (peer.unansweredQueries < MAX_QUERIES) {
+          quiet.add(peer);
+        } else {
+          peer.answer = null;
+          isChanged = true;
+        }
+      }
+    }
+    return isChanged ? quiet(since) : quiet;
   }
 
   /** Returns the first node that gets requests, unless only other nodes use the key. */

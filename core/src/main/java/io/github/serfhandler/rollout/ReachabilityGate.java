@@ -3,6 +3,7 @@ package io.github.serfhandler.rollout;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
@@ -121,13 +122,12 @@ final class ReachabilityGate {
       List<UnconfirmedTarget> next = new ArrayList<>(doubts == null ? List.of() : doubts);
       next.removeIf(doubt -> nodes.contains(doubt.node()));
       for (UnconfirmedTarget doubt : response) {
-        nodes.stream()
-            .filter(node -> doubt.node().isEmpty() || doubt.node().equals(node))
-            .forEach(
-                node ->
-                    next.add(
-                        new UnconfirmedTarget(
-                            node, doubt.reason(), doubt.seconds(), doubt.isFailure())));
+        for (String node : nodes) {
+          if (doubt.node().isEmpty() || doubt.node().equals(node)) {
+            next.add(
+                new UnconfirmedTarget(node, doubt.reason(), doubt.seconds(), doubt.isFailure()));
+          }
+        }
       }
       doubts = next;
     }
@@ -293,10 +293,6 @@ final class ReachabilityGate {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private static boolean isAlive(Catalog members, String name) {
-    return members.node(name).filter(node -> node.status() == MemberStatus.ALIVE).isPresent();
-  }
-
   private static boolean hasPort(Node node) {
     return node.services().stream().anyMatch(service -> service.port() != 0);
   }
@@ -332,7 +328,7 @@ final class ReachabilityGate {
           }
         });
     consumers.forEach(
-        (name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);
+        (name, one) -> one.doubts = KnownNodes.isAlive(members, name) ? one.doubts : null);
     return responded;
   }
 

@@ -1,16 +1,10 @@
 package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
-import io.github.serfhandler.haproxy.traffic.Effect;
+import io.github.serfhandler.haproxy.traffic.Aliases;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
-import io.github.serfhandler.haproxy.traffic.Regression;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestReport;
-import io.github.serfhandler.haproxy.traffic.RequestReport.State;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import io.github.serfhandler.rollout.LoadBalancers.Batch;
+import io.github.serfhandler.rollout.RequestReport.State;
 import io.github.serfhandler.rollout.RolloutCoordinator.Options;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
@@ -151,7 +145,7 @@ final class RequestGate {
     }
     Optional<String> control =
         Optional.ofNullable(rollout.experiment().control()).map(peer -> peer.name);
-    batch.control = control.map(TrafficQuery::alias).orElse("");
+    batch.control = control.map(Aliases::of).orElse("");
     batch.healthyAt =
         now
             + Stream.concat(nodes.stream(), control.stream())
@@ -216,7 +210,7 @@ final class RequestGate {
       reports.values().forEach(report -> aliases.addAll(report.idle()));
       for (RequestReport sum : sums.values()) {
         if (!sum.warm().isEmpty()) {
-          aliases.remove(TrafficQuery.alias(sum.service()));
+          aliases.remove(Aliases.of(sum.service()));
           testedIn.putIfAbsent(sum.service(), batch.number);
         }
       }
@@ -224,7 +218,7 @@ final class RequestGate {
           rollout
               .services(batch.nodes)
               .distinct()
-              .filter(name -> aliases.contains(TrafficQuery.alias(name)))
+              .filter(name -> aliases.contains(Aliases.of(name)))
               .sorted()
               .toList();
       idle.put(batch.number, services);

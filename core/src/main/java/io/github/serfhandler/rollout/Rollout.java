@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -47,21 +46,11 @@ public final class Rollout {
   /** The default time that a node may take to become healthy. */
   public static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /** How often silent nodes are queried, since a single query may not reach all nodes. */
-  private static final int QUERY_ATTEMPTS = 5;
-
-  /** A node that has ignored this many queries runs an older release or no serf-handler. */
-  private static final int MAX_QUERIES = 10;
-
   /**
    * How often the initial query is sent if another publisher of this version may just have exited.
    */
   private static final int TAKEOVER_QUERIES =
       (int) (RolloutParticipant.TAKEOVER_DELAY.toSeconds() / ROUND.toSeconds()) + 2;
-
-  /** The states that a node reports if it has never staged the version. */
-  private static final Set<State> WITHOUT_IT =
-      EnumSet.of(State.READY, State.FETCHING, State.REJECTED, State.OTHER);
 
   /** How many takeover messages are sent to abort a rolling update before the rollback starts. */
   private static final int TAKEOVERS = 3;
@@ -172,19 +161,6 @@ public final class Rollout {
     RETURN
   }
 
-  /**
-   * Why the version will not be published. Immutable.
-   *
-   * @param batch the node on which the version failed; null if it did not fail on a node
-   * @param isNumberUsed see {@link Rollout#isNumberUsed}
-   */
-  private record Failure(
-      FailureKind end, String reason, @Nullable FailedBatch batch, boolean isNumberUsed) {
-    Failure(FailureKind end, String reason) {
-      this(end, reason, null, false);
-    }
-  }
-
   private final Key key;
   private final Purpose purpose;
   private final long soakSeconds;
@@ -219,7 +195,7 @@ public final class Rollout {
   private List<Peer> quiet = List.of();
 
   /** The first failure; null while the version may still be published. */
-  private @Nullable Failure failure;
+  private @Nullable RolloutFailure failure;
 
   /**
    * The nodes that have been offered the version, in that order, including those that have left.
@@ -287,7 +263,7 @@ public final class Rollout {
 
   /** Updates the list of the product's members, including failed ones. */
   public void members(Collection<Member> members, long now) {
-    List<Peer> staged = peers.all().stream().filter(peer -> peer.isOffered).toList();
+    List<Peer> staged = peers.offered();
     updated.addAll(staged);
     peers.update(members, now);
     for (Peer peer : staged) {
@@ -313,16 +289,7 @@ public final class Rollout {
     if (peer == null) {
       return;
     }
-    boolean isFirst = peer.answer == null || peer.isFetching();
-    peer.answer = answer;
-    peer.unansweredQueries = 0;
-    peer.isNew = false;
-    if (!peer.isFetching()) { // Otherwise a node that keeps fetching would never time out.
-      peer.heardAt = now;
-    }
-    if (isFirst || !WITHOUT_IT.contains(answer.state())) {
-      peer.position = Window.position(node, key, answer.usesKey());
-    }
+    peer.record(answer, key, now);
     peer.isOffered |=
         answer.state() == State.LENT
             || (isRollback() && (answer.state() == State.BUSY || peer.isRollingBack()));
@@ -333,7 +300,7 @@ public final class Rollout {
             end(FailureKind.BUSY, "another publisher has taken over or aborted the rolling update");
         case REJECTED -> {
           peer.isOffered = false;
-          fail(FailureKind.FAILED, rejection(node, answer));
+          fail(FailureKind.FAILED, RolloutFailure.rejection(node, answer));
         }
         case OTHER -> {
           peer.isOffered = false;
@@ -351,7 +318,7 @@ public final class Rollout {
         }
         case READY -> {
           if (isFaulty(answer)) {
-            fail(FailureKind.FAILED, describeFault(node, answer));
+            fail(FailureKind.FAILED, RolloutFailure.describeFault(node, answer));
           } else if (!current.contains(peer)) {
             // The node has lost its disk since its batch, so it joins a later batch.
             peer.isOffered = false;
@@ -397,15 +364,8 @@ public final class Rollout {
     return isFromSource() && answer.isFaulty();
   }
 
-  private static String describeFault(String node, BatchResponse answer) {
-    return answer.reason().isEmpty()
-        ? "the version was rolled back manually"
-        : "the update failed on %s: %s".formatted(node, answer.reasonText());
-  }
-
   private void failed(FailureKind how, String node, String reason, boolean isFromNode) {
-    String text = "the update failed on %s: %s".formatted(node, reason);
-    fail(new Failure(how, text, new FailedBatch(batchOf(node), node, reason, isFromNode), false));
+    fail(RolloutFailure.of(how, new FailedBatch(batchOf(node), node, reason, isFromNode)));
   }
 
   private int batchOf(String node) {
@@ -416,17 +376,9 @@ public final class Rollout {
         .orElse(batch);
   }
 
-  private static String rejection(String node, BatchResponse answer) {
-    return "%s rejects it: %s".formatted(node, answer.reason());
-  }
-
-  private static String describeFetching(String node, BatchResponse answer) {
-    return "%s cannot fetch the content yet: %s".formatted(node, answer.reason());
-  }
-
   /** Ends the rollout without further messages, because the nodes obey another coordinator. */
   private void end(FailureKind how, String reason) {
-    failure = new Failure(how, reason);
+    failure = new RolloutFailure(how, reason);
     phase = Phase.ENDED;
   }
 
@@ -436,10 +388,10 @@ public final class Rollout {
   }
 
   private void fail(FailureKind how, String reason) {
-    fail(new Failure(how, reason));
+    fail(new RolloutFailure(how, reason));
   }
 
-  private void fail(Failure found) {
+  private void fail(RolloutFailure found) {
     failure = failure == null ? found : failure;
     if (phase == Phase.ASKING || phase == Phase.STAGING) {
       phase = Phase.FAILED;
@@ -448,17 +400,17 @@ public final class Rollout {
 
   /** Returns why the version will not be published; empty as long as it may be. */
   public Optional<String> failure() {
-    return Optional.ofNullable(failure).map(Failure::reason);
+    return Optional.ofNullable(failure).map(RolloutFailure::reason);
   }
 
   /** Returns the kind of failure; empty while the version may still be published. */
   public Optional<FailureKind> end() {
-    return Optional.ofNullable(failure).map(Failure::end);
+    return Optional.ofNullable(failure).map(RolloutFailure::end);
   }
 
   /** Returns the node on which the version failed; empty if it did not fail on a node. */
   public Optional<FailedBatch> failedBatch() {
-    return Optional.ofNullable(failure).map(Failure::batch);
+    return Optional.ofNullable(failure).map(RolloutFailure::batch);
   }
 
   /** Returns the nodes that have rolled back and are healthy with the old version. */
@@ -481,24 +433,12 @@ public final class Rollout {
    * the content needs a higher one.
    */
   public boolean isNumberUsed() {
-    return failure != null && failure.isNumberUsed;
+    return failure != null && failure.isNumberUsed();
   }
 
   /** Returns the batches that have succeeded. */
   public List<Batch> batches() {
     return Collections.unmodifiableList(batches);
-  }
-
-  /**
-   * Returns which node is waiting for the content or for another node, and why; empty if no node is
-   * waiting.
-   */
-  public Optional<String> fetching() {
-    return peers.all().stream()
-        .filter(Peer::isFetching)
-        .map(peer -> describeFetching(peer.name, Objects.requireNonNull(peer.answer)))
-        .findFirst()
-        .or(() -> isBlocked() ? peers.obstacle(/* isFinal= */ false) : Optional.empty());
   }
 
   /**
@@ -511,9 +451,10 @@ public final class Rollout {
 
   /** Returns what the update is waiting for, as text for users; empty if it is not waiting. */
   public Optional<Wait> waiting() {
+    WaitDescriber describer = new WaitDescriber(this, peers, soakSeconds);
     return switch (phase) {
-      case ASKING -> fetching().map(reason -> new Wait("preparing", reason));
-      case STAGING -> waitingForBatch();
+      case ASKING -> describer.preparing();
+      case STAGING -> describer.staging(quiet, hold);
       case RETURNING ->
           current.isEmpty()
               ? Optional.empty()
@@ -523,53 +464,14 @@ public final class Rollout {
     };
   }
 
-  private Optional<Wait> waitingForBatch() {
-    List<String> nodes = latestNodes();
-    if (nodes.isEmpty()) {
-      return fetching().map(reason -> new Wait("preparing", reason));
-    }
-    String stage =
-        "batch %d of %d staged on %s".formatted(batch, Math.max(batch, planned), Names.of(nodes));
-    Stream<Peer> offered = peers.all().stream().filter(peer -> peer.isOffered);
-    String detail =
-        experiment
-            .describe()
-            .or(this::fetching)
-            .or(() -> offered.flatMap(peer -> describeWait(peer).stream()).findFirst())
-            .or(this::describeQuiet)
-            .or(() -> Optional.of(hold).filter(reason -> !reason.isEmpty() && isSoaked()))
-            .orElse("waiting for the soak time of %d s".formatted(soakSeconds));
-    return Optional.of(new Wait(stage, detail));
-  }
-
-  private Optional<String> describeQuiet() {
-    return quiet.stream()
-        .filter(peer -> !peer.isOffered && peer.unansweredQueries > 1)
-        .findFirst()
-        .map(peer -> "waiting for a response from " + peer.name + " of the next batch");
-  }
-
-  /** Returns why a node that should have the version is not healthy; empty if it is healthy. */
-  private static Optional<String> describeWait(Peer peer) {
-    BatchResponse answer = peer.answer;
-    if (!peer.isAlive || answer == null || answer.state() != State.LENT) {
-      return Optional.of("waiting for a response from " + peer.name);
-    }
-    if (answer.isHealthyFor(0)) {
-      return Optional.empty();
-    }
-    String reason = answer.reason().isEmpty() ? "" : ": " + answer.reasonText();
-    return Optional.of("waiting for " + peer.name + " to pass the health gate" + reason);
-  }
-
   /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
-  private boolean isBlocked() {
+  boolean isBlocked() {
     return phase == Phase.STAGING && blockedSince != null && isSoaked();
   }
 
   /** Returns whether all updated nodes have been healthy for the soak time. */
   boolean isSoaked() {
-    return peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::hasSoaked);
+    return peers.offered().stream().allMatch(this::hasSoaked);
   }
 
   /** Returns the number of the latest batch; 0 before the first. */
@@ -600,24 +502,12 @@ public final class Rollout {
 
   /** Returns the updated nodes whose last response has the evidence. */
   public List<String> nodesWith(Predicate<BatchResponse.Evidence> evidence) {
-    return peers.all().stream()
-        .filter(
-            peer -> peer.isOffered && peer.answer != null && evidence.test(evidence(peer.answer)))
-        .map(peer -> peer.name)
-        .toList();
-  }
-
-  /** An earlier release reports only whether it can verify a change. */
-  private static BatchResponse.Evidence evidence(BatchResponse answer) {
-    return answer.evidence().orElse(new BatchResponse.Evidence(answer.usesKey(), false));
+    return peers.names(peer -> peer.isOffered && peer.has(evidence));
   }
 
   /** Returns the updated nodes that have not confirmed their health after the last batch. */
   List<String> unconfirmedNodes() {
-    return peers.all().stream()
-        .filter(peer -> peer.isOffered && peer.unansweredQueries >= QUERY_ATTEMPTS)
-        .map(peer -> peer.name)
-        .toList();
+    return peers.names(peer -> peer.isOffered && peer.unansweredQueries >= Peers.QUERY_ATTEMPTS);
   }
 
   /** Returns the nodes of the batch in progress. */
@@ -647,7 +537,7 @@ public final class Rollout {
 
   /** Returns the nodes that have been in no batch. */
   public List<String> skippedNodes() {
-    return peers.all().stream().filter(peer -> !peer.isOffered).map(peer -> peer.name).toList();
+    return peers.names(peer -> !peer.isOffered);
   }
 
   /** Advances the state machine and returns the caller's next action. */
@@ -658,17 +548,19 @@ public final class Rollout {
       return new Step(Kind.ASK, Window.TAKEOVER, 0, Set.of());
     }
     if (phase == Phase.ASKING) {
-      List<Peer> open = peers.all().stream().filter(Peer::needsQuery).toList();
+      List<Peer> open = peers.select(Peer::needsQuery);
       boolean isBusy = !isRollback() && open.stream().anyMatch(Peer::takesPart);
       if ((queriesSent == 0 && !peers.all().isEmpty())
-          || (queriesSent < (isBusy ? TAKEOVER_QUERIES : QUERY_ATTEMPTS) && !open.isEmpty())) {
+          || (queriesSent < (isBusy ? TAKEOVER_QUERIES : Peers.QUERY_ATTEMPTS)
+              && !open.isEmpty())) {
         queriesSent++;
-        return question(open);
+        return question(open, Window.STATUS_REQUEST);
       }
       begin();
       if (phase == Phase.STAGING
           && isFromSource()
-          && peers.participants().stream().allMatch(this::isUnused)) {
+          && peers.participants().stream()
+              .allMatch(peer -> peer.needsNoBatch(purpose == Purpose.NEW_STORE))) {
         phase = Phase.ENDED;
         return Step.of(Kind.PUBLISH);
       }
@@ -682,20 +574,21 @@ public final class Rollout {
         return rollBackAlone(control);
       }
       boolean hasSoaked = hasSoaked(now);
-      List<Peer> open = hasSoaked ? peers.silent(QUERY_ATTEMPTS) : unheard();
+      List<Peer> open = hasSoaked ? peers.silent(Peers.QUERY_ATTEMPTS) : unheard();
       wasStatusRequest = !wasStatusRequest && !open.isEmpty();
       if (wasStatusRequest) {
-        return question(open);
+        return question(open, Window.STATUS_REQUEST);
       }
       soakedAt = !hasSoaked ? null : soakedAt == null ? (Long) now : soakedAt;
-      quiet = soakedAt == null ? List.of() : quiet(soakedAt - RECENT_NANOS);
+      quiet = soakedAt == null ? List.of() : peers.quiet(soakedAt - RECENT_NANOS);
       if (!quiet.isEmpty()) {
         wasStatusRequest = true;
         // The canary can come later in the order than the nodes of the next batch.
         String after =
             Collections.min(List.of(window.after(), peers.before(quiet.get(0).nodePosition())));
         Window both =
-            new Window(after, later(quiet.get(quiet.size() - 1).position, window.until()), null);
+            new Window(
+                after, Window.later(quiet.get(quiet.size() - 1).position, window.until()), null);
         quiet.addAll(current); // Another coordinator may have taken over the current batch.
         return question(quiet, both);
       }
@@ -726,7 +619,7 @@ public final class Rollout {
       current = List.copyOf(rollback.current);
       wasStatusRequest = !wasStatusRequest && !others.isEmpty();
       if (wasStatusRequest) {
-        return question(others);
+        return question(others, Window.STATUS_REQUEST);
       }
     }
     return phase == Phase.ENDED || phase == Phase.RETURNED
@@ -745,14 +638,6 @@ public final class Rollout {
         Kind.ASK, new Window(before, peer.position, before), batch, Set.of(peer.name), true);
   }
 
-  private boolean isUnused(Peer peer) {
-    BatchResponse answer = peer.answer;
-    return answer != null
-        && answer.isNew()
-        && !peer.isOffered
-        && (purpose == Purpose.NEW_STORE || !answer.usesKey());
-  }
-
   /**
    * Returns whether all nodes have responded to the last query before a batch, so that the batch
    * can start without delay.
@@ -761,10 +646,6 @@ public final class Rollout {
     return phase == Phase.ASKING
         ? queriesSent > 0 && peers.all().stream().noneMatch(Peer::needsQuery)
         : !quiet.isEmpty() && quiet.stream().allMatch(peer -> peer.unansweredQueries == 0);
-  }
-
-  private static Step question(Collection<Peer> asked) {
-    return question(asked, Window.STATUS_REQUEST);
   }
 
   private static Step question(Collection<Peer> asked, Window window) {
@@ -781,45 +662,13 @@ public final class Rollout {
    * those of earlier batches that were not healthy in their last response.
    */
   private List<Peer> unheard() {
-    List<Peer> open = new ArrayList<>(peers.silent(MAX_QUERIES));
-    for (Peer peer : peers.all()) {
-      if (peer.isOffered && peer.isAlive && !current.contains(peer) && !hasSoaked(peer)) {
+    List<Peer> open = new ArrayList<>(peers.silent(Peers.MAX_QUERIES));
+    for (Peer peer : peers.offered()) {
+      if (peer.isAlive && !current.contains(peer) && !hasSoaked(peer)) {
         open.add(peer);
       }
     }
     return open;
-  }
-
-  /**
-   * Returns, in order, the nodes of the next batch that have not responded since the given time and
-   * may have stopped. Once a node has the version, its silence counts as a failure, so a node that
-   * keeps ignoring queries now is dropped from the rolling update. After the last batch, returns
-   * such nodes of the earlier batches, whose reports of a fault may have been lost.
-   */
-  private List<Peer> quiet(long since) {
-    List<Peer> quiet = new ArrayList<>();
-    List<NodePosition> next = peers.choose();
-    if (next.isEmpty()) {
-      quiet.addAll(
-          peers.at(
-              peers.positions(
-                  peer ->
-                      peer.isOffered
-                          && peer.heardAt - since < 0
-                          && peer.unansweredQueries < QUERY_ATTEMPTS)));
-    }
-    boolean isChanged = false;
-    for (Peer peer : peers.at(next)) {
-      if (!peer.isFetching() && peer.heardAt - since < 0) {
-        if (peer.unansweredQueries < MAX_QUERIES) {
-          quiet.add(peer);
-        } else {
-          peer.answer = null;
-          isChanged = true;
-        }
-      }
-    }
-    return isChanged ? quiet(since) : quiet;
   }
 
   /** Evaluates the responses to the initial query. */
@@ -837,11 +686,11 @@ public final class Rollout {
       BatchResponse answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
         // Roll back, because the nodes that have the version may have no coordinator.
-        fail(FailureKind.FAILED, describeFault(peer.name, answer));
+        fail(FailureKind.FAILED, RolloutFailure.describeFault(peer.name, answer));
         return;
       }
     }
-    failure = refusal();
+    failure = RolloutFailure.refusal(key, peers);
     if (failure != null) {
       // No rollback: either the coordinator that staged the version continues, or the nodes roll
       // back by themselves.
@@ -853,49 +702,10 @@ public final class Rollout {
         stagedNodes.isEmpty() ? Window.FIRST : stagedNodes.get(stagedNodes.size() - 1).position();
     window = new Window(last, last, last);
     planned = batch + peers.batchesLeft();
-    if (peers.participants().stream().anyMatch(Rollout::hasPart)) {
+    if (peers.participants().stream().anyMatch(Peer::isPartlyStaged)) {
       // Those nodes would get the remaining keys only on publication, all at once.
       fail(FailureKind.BUSY, "a rolling update of some of the keys is already in progress");
     }
-  }
-
-  /** Returns why the initial responses forbid starting a batch; null if a batch may start. */
-  private @Nullable Failure refusal() {
-    String reason = null;
-    FailureKind end = FailureKind.NOT_NOW;
-    boolean isNumberUsed = false;
-    for (Peer peer : peers.participants()) {
-      BatchResponse answer = Objects.requireNonNull(peer.answer);
-      switch (answer.state()) {
-        case RETURNED -> {
-          isNumberUsed = true;
-          reason = peer.name + " has already rolled back this version";
-        }
-        case BUSY, OTHER -> {
-          end = FailureKind.BUSY;
-          reason = answer.reason();
-        }
-        case REJECTED, FETCHING -> {
-          end = end == FailureKind.BUSY ? end : FailureKind.REJECTED;
-          reason =
-              peer.isFetching()
-                  ? describeFetching(peer.name, answer)
-                  : rejection(peer.name, answer);
-        }
-        default -> {}
-      }
-    }
-    if (reason == null) {
-      reason = peers.obstacle(/* isFinal= */ true).orElse(null);
-    }
-    if (reason == null && peers.participants().isEmpty()) {
-      reason = peers.all().isEmpty() ? "no node belongs to " + key.product() : "no node responds";
-    }
-    return reason == null ? null : new Failure(end, reason, null, isNumberUsed);
-  }
-
-  private static boolean hasPart(Peer peer) {
-    return peer.answer != null && peer.answer.isPartlyStaged();
   }
 
   private void checkObstacle(long now) {
@@ -932,21 +742,20 @@ public final class Rollout {
    */
   private boolean hasSoaked(long now) {
     boolean hasSoaked = blockedSince == null && hold.isEmpty();
-    for (Peer peer : peers.all()) {
-      if (peer.isOffered) {
-        boolean isSoaked = hasSoaked(peer);
-        hasSoaked &= isSoaked;
-        if (!isSoaked && isLate(peer.heardAt, now)) {
-          BatchResponse answer = peer.answer;
-          if (answer != null && peer.isFetching()) {
-            fail(FailureKind.NOT_NOW, describeFetching(peer.name, answer));
-          } else {
-            // The node may have stopped for an unrelated reason.
-            FailedBatch silent =
-                new FailedBatch(batchOf(peer.name), peer.name, "the node stopped responding", true);
-            fail(
-                new Failure(FailureKind.NOT_NOW, peer.name + " stopped responding", silent, false));
-          }
+    for (Peer peer : peers.offered()) {
+      boolean isSoaked = hasSoaked(peer);
+      hasSoaked &= isSoaked;
+      if (!isSoaked && isLate(peer.heardAt, now)) {
+        BatchResponse answer = peer.answer;
+        if (answer != null && peer.isFetching()) {
+          fail(FailureKind.NOT_NOW, RolloutFailure.describeFetching(peer.name, answer));
+        } else {
+          // The node may have stopped for an unrelated reason.
+          FailedBatch silent =
+              new FailedBatch(batchOf(peer.name), peer.name, "the node stopped responding", true);
+          fail(
+              new RolloutFailure(
+                  FailureKind.NOT_NOW, peer.name + " stopped responding", silent, false));
         }
       }
     }
@@ -958,7 +767,8 @@ public final class Rollout {
     Peer control = experiment.control();
     current = current.stream().filter(peer -> !peer.equals(control)).toList();
     if (!current.isEmpty()) {
-      batches.add(new Batch(batch, current(), now - startedAt, doubt()));
+      String doubt = current.stream().flatMap(peer -> peer.doubt().stream()).findFirst().orElse("");
+      batches.add(new Batch(batch, current(), now - startedAt, doubt));
       current = List.of();
     }
     soakedAt = null;
@@ -972,7 +782,7 @@ public final class Rollout {
       return false;
     }
     String until = chosen.get(chosen.size() - 1).position();
-    window = new Window(peers.before(chosen.get(0)), until, later(until, window.keep()));
+    window = new Window(peers.before(chosen.get(0)), until, Window.later(until, window.keep()));
     batch++;
     startedAt = now;
     current = peers.at(chosen);
@@ -982,18 +792,5 @@ public final class Rollout {
       peer.heardAt = now;
     }
     return true;
-  }
-
-  private String doubt() {
-    for (Peer peer : current) {
-      if (peer.answer != null && !peer.answer.reason().isEmpty()) {
-        return "on %s, %s".formatted(peer.name, peer.answer.reasonText());
-      }
-    }
-    return "";
-  }
-
-  private static String later(String position, @Nullable String other) {
-    return other == null || position.compareTo(other) > 0 ? position : other;
   }
 }

@@ -11,7 +11,6 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.cluster.ClusterQuery;
-import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.config.Authorship;
@@ -24,10 +23,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.exec.FailureCause;
-import io.github.serfhandler.exec.Program;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.rollout.Rollout.Kind;
 import io.github.serfhandler.rollout.Rollout.Member;
@@ -223,12 +219,6 @@ public final class RolloutCoordinator {
     public Options {
       verify = List.copyOf(verify);
     }
-
-    /** Creates options without a verification command or accepted effects. */
-    public Options(
-        Duration soak, Duration timeout, Publisher.Limits limits, Optional<SigningKey> signer) {
-      this(soak, timeout, limits, signer, List.of(), AcceptedEffects.NONE);
-    }
   }
 
   /** Receives progress events on the thread that calls {@link #step}. */
@@ -259,7 +249,7 @@ public final class RolloutCoordinator {
   private final Map<String, Member> members = new TreeMap<>();
 
   private final LoadBalancers balancers;
-  private final Optional<CommandGate> commandGate;
+  private final CommandGate commandGate;
   private final RequestGate requestGate;
   private final ReachabilityGate reachabilityGate;
   private Update update;
@@ -300,11 +290,7 @@ public final class RolloutCoordinator {
     this.balancers = new LoadBalancers(host, publisher, options.accepted());
     this.requestGate = new RequestGate(balancers, options);
     this.reachabilityGate = new ReachabilityGate(host, options, balancers);
-    this.commandGate =
-        options.verify().isEmpty()
-            ? Optional.empty()
-            : Optional.of(
-                new CommandGate(Program.of(options.verify(), options.timeout()), observer));
+    this.commandGate = new CommandGate(options, observer);
     this.update = update;
     this.next = next;
     this.rollout = next.get();
@@ -381,7 +367,7 @@ public final class RolloutCoordinator {
 
   /** Terminates the verification command if it is running. Any thread may call this. */
   public void stopCommand() {
-    commandGate.ifPresent(CommandGate::close);
+    commandGate.close();
   }
 
   /** Returns whether {@link Host#offer} was called. */
@@ -489,11 +475,7 @@ public final class RolloutCoordinator {
     }
 
     String command =
-        commandGate
-            .map(
-                gate ->
-                    gate.verify(update, rollout, catalog, mayStart && rollout.failure().isEmpty()))
-            .orElse("");
+        commandGate.verify(update, rollout, catalog, mayStart && rollout.failure().isEmpty());
     return wait.isEmpty() ? command : wait;
   }
 
@@ -515,10 +497,7 @@ public final class RolloutCoordinator {
    * RollbackMarker}.
    */
   public void publishEnd() {
-    Key first =
-        ChangeSet.isMultiKey(update.key()) && !update.isDeletion()
-            ? ChangeSet.ofMultiKey(update).updates().get(0).key()
-            : update.key();
+    Key first = ChangeSet.of(update).updates().get(0).key();
     Update end = RollbackMarker.of(first, update.version());
     options.signer().ifPresent(signer -> host.publish(signer.sign(end)));
   }
@@ -621,7 +600,7 @@ public final class RolloutCoordinator {
             && String.join("   ", step.expected()).getBytes(UTF_8).length
                 <= MAX_NAMES - Math.max(0, payload.size() - room);
     QueryRequest.Builder question =
-        Queries.Config.BATCH
+        RolloutQueries.BATCH
             .request(payload)
             .timeout(queryTimeout)
             .filterNodes(isForFew || step.isDirected() ? step.expected() : List.of());
@@ -648,7 +627,7 @@ public final class RolloutCoordinator {
     if (ResponseToken.BUSY.read(answer.text()).isPresent()) {
       return; // The node is busy, and the next query asks it again.
     }
-    Queries.Config.BATCH
+    RolloutQueries.BATCH
         .response(node, answer)
         .ifPresentOrElse(
             response -> {

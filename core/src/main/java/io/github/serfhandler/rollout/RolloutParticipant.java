@@ -6,6 +6,7 @@ import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.rollout.BatchResponse.State;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -449,7 +450,8 @@ public final class RolloutParticipant {
         answer.seconds(),
         known.isEmpty() || isAboutLast ? answer.reason() : known,
         !known.isEmpty(),
-        published == null || published.deleted());
+        published == null || published.deleted(),
+        Optional.empty());
   }
 
   private @Nullable BatchResponse answer(

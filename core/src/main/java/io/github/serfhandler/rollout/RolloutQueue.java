@@ -52,6 +52,10 @@ import org.jspecify.annotations.Nullable;
  * <p>If an update ends for a reason that says nothing about its values, they stay together in the
  * queue, and their product backs off until the next change. Each attempt is compared with the time
  * before it, so a second inconclusive result means that the symptom has followed the values twice.
+ *
+ * <p>The back-off begins at 15 s, and doubles up to 5 minutes. After an inconclusive result, a
+ * retry stops at the canary while a tenth of the requests fail or the service is down. Once that
+ * outage has ended, the canary is observed for 2 minutes.
  */
 public final class RolloutQueue implements AutoCloseable {
   /** Receives the outcome of an update's rollout, on the queue's thread. */

@@ -1,6 +1,5 @@
 package io.github.serfhandler.rollout;
 
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;

@@ -61,6 +61,11 @@ public record Window(String after, String until, @Nullable String keep) {
     return (usesKey ? "0" : "1") + text.substring(0, HASH);
   }
 
+  /** Returns the later of two positions. */
+  static String later(String position, @Nullable String other) {
+    return other == null || position.compareTo(other) > 0 ? position : other;
+  }
+
   /** Returns whether the node at this position must respond. */
   boolean asks(String position) {
     return position.compareTo(after) > 0 && position.compareTo(until) <= 0;

@@ -103,18 +103,9 @@ final class Model {
     for (String product : (withDown ? withDown() : snapshot.view()).products().keySet()) {
       for (String service : services(product, withDown)) {
         List<ModelFields> instances = instances(product, service, false, "");
-        all.add(
-            new ModelFields(
-                "",
-                product + "/" + service,
-                SERVICE_FIELDS,
-                field ->
-                    switch (field) {
-                      case "product" -> product;
-                      case "name" -> service;
-                      case "instances" -> instances;
-                      default -> null;
-                    }));
+        Map<String, Object> fields =
+            Map.of("product", product, "name", service, "instances", instances);
+        all.add(new ModelFields("", product + "/" + service, SERVICE_FIELDS, fields::get));
       }
     }
     return all;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.rollout.RolloutQueries;
 import io.github.serfhandler.service.DrainAckQuery;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,9 @@ class QueriesTest {
                 "node_handlers",
                 "service_use",
                 "service_uses",
-                "service_reach"))
+                "service_reach",
+                "service_requests",
+                "service_traffic"))
         .allMatch(Queries::isReserved);
   }
 
@@ -29,7 +32,7 @@ class QueriesTest {
             List.of(
                 Queries.Config.STATUS.name(),
                 Queries.Config.PREVIEW.name(),
-                Queries.Config.BATCH.name(),
+                RolloutQueries.BATCH.name(),
                 "load"))
         .noneMatch(Queries::isReserved);
   }
@@ -51,10 +54,10 @@ class QueriesTest {
             Queries.STATUS,
             Queries.HANDLER_NODES,
             Queries.REACHABILITY,
-            Queries.REQUESTS,
+            RolloutQueries.REQUESTS,
             Queries.Config.STATUS,
             Queries.Config.PREVIEW,
-            Queries.Config.BATCH)) {
+            RolloutQueries.BATCH)) {
       assertThat(type.response("web1", Payload.ofText("hello"))).as(type.name()).isEmpty();
     }
   }

@@ -208,7 +208,7 @@ class EjectionIT {
   }
 
   private List<ProblemCode> problems() {
-    return updater.problems().stream().map(Problem::code).toList();
+    return updater.requests.problems().stream().map(Problem::code).toList();
   }
 
   private void set(TestWebServer server, String value) throws Exception {
@@ -267,7 +267,7 @@ class EjectionIT {
     socket.run(List.of("disable health shop_web/%s:%d".formatted(faulty.host(), faulty.port())));
     faulty.close();
     assertThat(requestsToFaulty(3)).isZero();
-    assertThat(updater.traffic().get(0).ejected())
+    assertThat(updater.requests.traffic().get(0).ejected())
         .map(Instance::node)
         .containsExactly(faulty.host());
   }
@@ -514,7 +514,7 @@ class EjectionIT {
     sendRejectedRequest();
     poll();
     assertThat(problems()).containsExactly(ProblemCode.REQUESTS_FAILING);
-    assertThat(updater.traffic().get(0).isObserved(time.get())).isTrue();
+    assertThat(updater.requests.traffic().get(0).isObserved(time.get())).isTrue();
   }
 
   @ParameterizedTest
@@ -559,6 +559,7 @@ class EjectionIT {
   private void assertCounts(int requests, long failed) {
     Map<String, Long> metrics = new HashMap<>();
     updater
+        .requests
         .traffic()
         .get(0)
         .collect(
@@ -615,7 +616,7 @@ class EjectionIT {
     HaproxyUpdater earlier = updater;
     earlier.endEjections();
     updater = earlier.at(dir.resolve("cfg"));
-    updater.resumeRequests(earlier);
+    updater.requests.resume(earlier.requests);
     update(servers);
     assertThat(problems()).containsExactly(ProblemCode.INSTANCE_OUTLIER);
     poll();

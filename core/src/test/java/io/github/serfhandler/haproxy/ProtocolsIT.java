@@ -163,7 +163,7 @@ class ProtocolsIT {
   private List<Problem> problemsAfter(String response, HaproxyUpdater updater) throws Exception {
     assertThat(request("").respond(response)).isTrue();
     assertThat(updater.pollRequests().needsUpdate()).isFalse();
-    return updater.problems();
+    return updater.requests.problems();
   }
 
   @Test
@@ -206,12 +206,12 @@ class ProtocolsIT {
       assertThat(updater.pollRequests().needsUpdate()).isFalse();
       if (second < 50) {
         // A call that is cancelled without a response is a failure, but one burst is no outage.
-        assertThat(updater.problems())
+        assertThat(updater.requests.problems())
             .as("second " + second)
             .allMatch(one -> cancels && one.code() == ProblemCode.ERROR_RATE_HIGH);
       }
     }
-    assertThat(updater.problems())
+    assertThat(updater.requests.problems())
         .extracting(Problem::code)
         .containsExactly(ProblemCode.REQUESTS_FAILING);
   }

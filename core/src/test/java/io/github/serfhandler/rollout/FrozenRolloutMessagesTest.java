@@ -16,6 +16,7 @@ import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -115,7 +116,8 @@ class FrozenRolloutMessagesTest {
                 "the command for changes of shop/limits failed: "
                     + (release == FOURTH ? "sh status 1" : "sh -c '...' exited with status 1"),
                 true,
-                false));
+                false,
+                Optional.empty()));
     assertThat(response("rejected"))
         .isEqualTo(
             new BatchResponse(
@@ -125,7 +127,8 @@ class FrozenRolloutMessagesTest {
                 -1,
                 "check failed (status 1)",
                 false,
-                true));
+                true,
+                Optional.empty()));
     assertThat(
             BatchResponse.parse(release.find("config_updated", "response", "error: check").bytes()))
         .isEqualTo(

@@ -16,6 +16,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.RolloutProgress.NodeState;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -41,6 +42,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,8 +152,7 @@ class NodeRolloutsTest {
             Duration.ofSeconds(10),
             clock,
             nanos,
-            log,
-            false);
+            log);
   }
 
   @AfterEach
@@ -188,9 +189,19 @@ class NodeRolloutsTest {
         false);
   }
 
+  private static byte[] payload(BatchQuery query, Optional<String> signature) {
+    return query.payload(signature, Authorship.UNKNOWN, Long.MAX_VALUE);
+  }
+
   private BatchResponse send(long number, Window window) throws InterruptedException {
     return BatchResponse.parse(
-        node.answer(query(number, window).payload(Optional.empty()), "web1"));
+        node.answer(payload(query(number, window), Optional.empty()), "web1"));
+  }
+
+  private Map<Key, StagedVersion> staged() throws InterruptedException {
+    Map<Key, StagedVersion> staged = new HashMap<>(replica.store().staged());
+    staged.values().removeIf(StagedVersion::isReturned);
+    return staged;
   }
 
   private void assertShows(long number) {
@@ -213,7 +224,7 @@ class NodeRolloutsTest {
     assertThat(send(2, ALL).seconds()).isEqualTo(5);
     replica.apply(update(2), "event");
     node.step();
-    assertThat(node.staged()).isEmpty();
+    assertThat(staged()).isEmpty();
     assertThat(send(2, ALL).reason())
         .isEqualTo("another publisher has published version 2 in the meantime");
     assertShows(2);
@@ -229,7 +240,7 @@ class NodeRolloutsTest {
     assertThat(sendAfter(1, query(3, ALL))).isEqualTo(State.LENT);
     replica.apply(update(2), "event");
     node.step();
-    assertThat(node.staged()).isEmpty();
+    assertThat(staged()).isEmpty();
     assertThat(sendAfter(1, query(3, ALL))).isEqualTo(State.OTHER);
     node.close();
     open(Trust.EVERYONE);
@@ -261,7 +272,7 @@ class NodeRolloutsTest {
             2,
             List.of(),
             false);
-    node.answer(query.payload(Optional.empty()), "web1");
+    node.answer(payload(query, Optional.empty()), "web1");
     node.step();
     replica.rollouts(node);
     assertShows(1);
@@ -287,7 +298,7 @@ class NodeRolloutsTest {
             0,
             List.of(),
             false);
-    return BatchResponse.parse(node.answer(query.payload(Optional.empty()), "web1"));
+    return BatchResponse.parse(node.answer(payload(query, Optional.empty()), "web1"));
   }
 
   @Test
@@ -341,6 +352,22 @@ class NodeRolloutsTest {
   }
 
   @Test
+  void aCheckMustPassAgainAfterARollback() throws Exception {
+    send(2, ALL);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    assertThat(send(2, ALL).isHealthyFor(0)).isTrue();
+
+    assertThat(send(2, NOBODY).state()).isEqualTo(State.RETURNED);
+    node.step();
+    assertThat(send(2, NOBODY).isHealthyFor(0)).isFalse();
+    report(HealthStatus.PASSING);
+    node.step();
+    assertThat(send(2, NOBODY).isHealthyFor(0)).isTrue();
+  }
+
+  @Test
   void rollsBackAsSoonAsItCanWrite() throws Exception {
     send(2, ALL);
     node.step();
@@ -380,7 +407,7 @@ class NodeRolloutsTest {
             20,
             List.of(),
             false);
-    byte[] unused = node.answer(full.payload(Optional.empty()), "web1");
+    byte[] unused = node.answer(payload(full, Optional.empty()), "web1");
     node.step();
   }
 
@@ -447,13 +474,14 @@ class NodeRolloutsTest {
             List.of(),
             false);
     sendProgress(2, OTHERS, 7);
-    BatchResponse busy = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
+    BatchResponse busy = BatchResponse.parse(node.answer(payload(other, Optional.empty()), "web1"));
     assertThat(busy.state()).isEqualTo(State.BUSY);
     assertThat(busy.reason())
         .startsWith(
             "rolling update of shop/db to version 2 is in progress, started on db1; wait for it, or abort it: ");
     replica.apply(update(2), "event");
-    BatchResponse ready = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
+    BatchResponse ready =
+        BatchResponse.parse(node.answer(payload(other, Optional.empty()), "web1"));
     assertThat(ready.state()).isEqualTo(State.READY);
   }
 
@@ -473,7 +501,7 @@ class NodeRolloutsTest {
             0,
             List.of(),
             false);
-    return BatchResponse.parse(node.answer(question.payload(Optional.empty()), "web1")).state();
+    return BatchResponse.parse(node.answer(payload(question, Optional.empty()), "web1")).state();
   }
 
   /** Two operators start rolling updates of both keys in the same second. */
@@ -674,7 +702,7 @@ class NodeRolloutsTest {
     open(Trust.EVERYONE);
     node.step();
     assertShows(2);
-    assertThat(node.staged()).containsKey(KEY);
+    assertThat(staged()).containsKey(KEY);
     clock.advance(Duration.ofSeconds(20));
     node.step();
     assertShows(1);
@@ -693,9 +721,9 @@ class NodeRolloutsTest {
     BatchQuery question = query(2, Window.STATUS_REQUEST);
     Optional<String> signature =
         Optional.of(signer.signBatch(KEY, question.version(), question.signedText()));
-    assertThat(BatchResponse.parse(node.answer(question.payload(signature), "web1")).state())
+    assertThat(BatchResponse.parse(node.answer(payload(question, signature), "web1")).state())
         .isEqualTo(State.READY);
-    assertThatThrownBy(() -> node.answer(query(2, ALL).payload(signature), "web1"))
+    assertThatThrownBy(() -> node.answer(payload(query(2, ALL), signature), "web1"))
         .isInstanceOf(RejectedException.class);
     assertThatThrownBy(() -> replica.apply(update(2).withSignature(signature), "event"))
         .isInstanceOf(RejectedException.class);
@@ -705,7 +733,7 @@ class NodeRolloutsTest {
     // The node must first learn which versions were rolled back.
     BatchQuery stage = query(2, ALL);
     byte[] signed =
-        stage.payload(Optional.of(signer.signBatch(KEY, stage.version(), stage.signedText())));
+        payload(stage, Optional.of(signer.signBatch(KEY, stage.version(), stage.signedText())));
     assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.FETCHING);
     assertShows(1);
     clock.advance(Duration.ofSeconds(10));
@@ -776,7 +804,7 @@ class NodeRolloutsTest {
             0,
             List.of(),
             false);
-    assertThatThrownBy(() -> node.answer(deletion.payload(Optional.empty()), "web1"))
+    assertThatThrownBy(() -> node.answer(payload(deletion, Optional.empty()), "web1"))
         .hasMessageContaining("c is missing");
   }
 
@@ -798,7 +826,7 @@ class NodeRolloutsTest {
 
   private BatchResponse offer(long number, Window window) throws InterruptedException {
     return BatchResponse.parse(
-        node.answer(offered(number, window).payload(Optional.empty()), "web1"));
+        node.answer(payload(offered(number, window), Optional.empty()), "web1"));
   }
 
   @Test
@@ -868,7 +896,7 @@ class NodeRolloutsTest {
     List<String> history = new ArrayList<>();
     node.onChange((key, text) -> history.add(text));
     assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
-    byte[] unused = node.answer(query(2, Window.TAKEOVER).payload(Optional.empty()), "web1");
+    byte[] unused = node.answer(payload(query(2, Window.TAKEOVER), Optional.empty()), "web1");
     assertThat(history).hasSize(1);
     assertThat(send(2, NOBODY).state()).isNotEqualTo(State.LENT);
     node.step();
@@ -920,7 +948,7 @@ class NodeRolloutsTest {
             0,
             List.of("shop/web"),
             false);
-    byte[] unused = node.answer(query.payload(Optional.empty()), "web1");
+    byte[] unused = node.answer(payload(query, Optional.empty()), "web1");
     report(HealthStatus.CRITICAL);
     node.close();
     open(Trust.EVERYONE);
@@ -951,7 +979,7 @@ class NodeRolloutsTest {
     progressOfWeb = Progress.failed("app exited with status 1");
     node.step();
     assertThat(events).containsExactly("pause", "resume");
-    assertThat(node.staged()).isEmpty();
+    assertThat(staged()).isEmpty();
     assertThat(sendJointly(twoKeys(), ALL).isFaulty()).isFalse();
   }
 
@@ -963,7 +991,7 @@ class NodeRolloutsTest {
     report(HealthStatus.PASSING);
     report(HealthStatus.CRITICAL);
     node.step();
-    assertThat(node.staged()).hasSize(2);
+    assertThat(staged()).hasSize(2);
   }
 
   @Test

@@ -5,13 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.haproxy.traffic.SimulatedCapacity;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Files;
@@ -25,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -172,6 +169,20 @@ class RequestGateTest {
     assertRolledBackAtTheCanary(update());
     pass(Duration.ofSeconds(15));
     assertThat(balancer.problems()).isEmpty();
+  }
+
+  @Test
+  void waitsForALoadBalancerWhoseFirstReportsAreLost() throws Exception {
+    start(3, 30);
+    balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
+    AtomicInteger queries = new AtomicInteger();
+    host.balancer =
+        query -> {
+          TrafficReport report = watches.report(query, List.of(balancer.traffic), cluster.now);
+          boolean isLost = query.batch() > 0 && queries.incrementAndGet() <= 4;
+          return isLost ? Optional.empty() : Optional.of(report);
+        };
+    assertRolledBackAtTheCanary(update(Duration.ofSeconds(1)));
   }
 
   @Test
@@ -409,7 +420,7 @@ class RequestGateTest {
   @Test
   void usesALoadBalancerOfAnEarlierReleaseAndSaysSo() throws Exception {
     start(3, 30);
-    host.legacyBalancer = query -> balancer.traffic.report(query, cluster.now);
+    host.legacyBalancer = query -> RequestReport.of(balancer.traffic, query, cluster.now);
     balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
     assertRolledBackAtTheCanary(update());
     balancer.errors = instance -> 0;
@@ -489,7 +500,7 @@ class RequestGateTest {
     host.legacyBalancer =
         query -> {
           queries.add(query);
-          return balancer.traffic.report(query, cluster.now);
+          return RequestReport.of(balancer.traffic, query, cluster.now);
         };
     List<Rollout.Batch> batches = update().rollout().batches();
 

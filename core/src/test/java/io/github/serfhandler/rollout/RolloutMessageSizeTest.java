@@ -6,15 +6,8 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
-import io.github.serfhandler.haproxy.traffic.Effect;
+import io.github.serfhandler.haproxy.traffic.Aliases;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
-import io.github.serfhandler.haproxy.traffic.Regression;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestReport;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.TrafficReport;
-import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Reason;
 import java.time.Duration;
@@ -45,15 +38,15 @@ class RolloutMessageSizeTest {
     TrafficQuery query =
         new TrafficQuery(
             name(0),
-            TrafficQuery.alias("u"),
+            Aliases.of("u"),
             "zzz",
             10_000,
             new RequestQuery.UpdatedNode(86_000_000, 86_000_000, RequestQuery.Phase.ROLLED_BACK),
             10_000,
-            Collections.nCopies(TrafficQuery.MAX_NODES, TrafficQuery.alias("n")),
+            Collections.nCopies(TrafficQuery.MAX_NODES, Aliases.of("n")),
             AcceptedEffects.parse(
                 List.of(SERVICE + ":stopped", name(0) + "/" + "s".repeat(40) + ":4xx")),
-            TrafficQuery.alias("c"));
+            Aliases.of("c"));
     assertThat(query.payload())
         .hasSizeLessThan(Publisher.Limits.DEFAULT.roomInQuery(TrafficQuery.NAME, name(0)));
     assertThat(TrafficQuery.parse(query.payload())).isEqualTo(query);
@@ -65,7 +58,7 @@ class RolloutMessageSizeTest {
     List<Regression> regressions = new ArrayList<>();
     List<RequestReport> services = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
-      String node = TrafficQuery.alias(name(i));
+      String node = Aliases.of(name(i));
       regressions.add(
           new Regression(SERVICE, node, Effect.ERRORS, i == 700, rate, rate, rate, false));
       services.add(
@@ -132,7 +125,12 @@ class RolloutMessageSizeTest {
         RolloutCoordinator.of(
             host,
             new RolloutCoordinator.Options(
-                Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty()),
+                Rollout.SOAK,
+                Rollout.TIMEOUT,
+                Publisher.Limits.DEFAULT,
+                Optional.empty(),
+                List.of(),
+                AcceptedEffects.NONE),
             new RolloutCoordinator.Observer() {},
             Update.of(SimulatedRollout.KEY, 14, JsonObject.EMPTY));
     for (Optional<Duration> pause = coordinator.step();

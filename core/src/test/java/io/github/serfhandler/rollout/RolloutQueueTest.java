@@ -69,7 +69,12 @@ class RolloutQueueTest {
           new RolloutQueue(
               host,
               new RolloutCoordinator.Options(
-                  Duration.ofSeconds(10), Duration.ofMinutes(1), Publisher.Limits.DEFAULT, signer),
+                  Duration.ofSeconds(10),
+                  Duration.ofMinutes(1),
+                  Publisher.Limits.DEFAULT,
+                  signer,
+                  List.of(),
+                  AcceptedEffects.NONE),
               Duration.ofSeconds(1),
               replica);
       followers.add(this);

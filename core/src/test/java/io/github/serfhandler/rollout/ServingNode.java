@@ -16,7 +16,6 @@ import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
-import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.rollout.Scenario.Registration;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
@@ -151,13 +150,7 @@ final class ServingNode extends SimulatedNode {
         uninterrupted(
             () ->
                 new NodeRollouts(
-                    replica,
-                    effects,
-                    Duration.ZERO,
-                    cluster.clock,
-                    () -> cluster.now,
-                    LOG,
-                    /* starts= */ false));
+                    replica, effects, Duration.ZERO, cluster.clock, () -> cluster.now, LOG));
     rollouts.onChange((key, text) -> cluster.trace.accept(name + " records: " + text));
     replica.rollouts(rollouts);
     isBusy = true;
@@ -209,7 +202,7 @@ final class ServingNode extends SimulatedNode {
 
   @Override
   boolean isTrying() {
-    return !rollouts.staged().isEmpty();
+    return replica.store().staged(KEY).filter(one -> !one.isReturned()).isPresent();
   }
 
   @Override

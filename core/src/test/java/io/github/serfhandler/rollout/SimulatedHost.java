@@ -13,11 +13,7 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedT
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.antientropy.Gossip;
 import io.github.serfhandler.config.publish.Publisher;
-import io.github.serfhandler.haproxy.traffic.RequestQuery;
-import io.github.serfhandler.haproxy.traffic.RequestReport;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
-import io.github.serfhandler.haproxy.traffic.TrafficQuery;
-import io.github.serfhandler.haproxy.traffic.TrafficReport;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -4,7 +4,6 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
-import io.github.serfhandler.haproxy.traffic.UpdateWatches;
 import io.github.serfhandler.rollout.RolloutParticipant.Action;
 import io.github.serfhandler.rollout.RolloutParticipant.Effects;
 import java.net.InetAddress;

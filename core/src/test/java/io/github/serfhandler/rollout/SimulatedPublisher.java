@@ -5,7 +5,6 @@ import static io.github.serfhandler.rollout.SimulatedRollout.SECOND;
 
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
 import java.time.Duration;

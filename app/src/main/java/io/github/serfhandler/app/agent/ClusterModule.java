@@ -2,7 +2,6 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
-import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.MemberSurvey;
@@ -36,8 +35,8 @@ record ClusterModule(
     cluster.reach().configure(uses, context.workload().files(), files::unreached);
     MemberSurvey survey =
         new MemberSurvey(
-            () -> Factories.client(context.settings()),
-            cluster,
+            context::newClient,
+            cluster.memory(),
             context.state().budget(),
             peers,
             introduction(),
@@ -47,7 +46,7 @@ record ClusterModule(
     registry.lifecycle.add(Part.CLUSTER, survey::close);
     registry.listen(Stage.CLUSTER, cluster, survey);
     registry.inMemory.add("cluster problems", Registry.SPACING, cluster::evaluate);
-    registry.onDisk.add(KnownNodes.FILE, Registry.SPACING, cluster::writeStatus);
+    registry.onDisk.add(KnownNodes.FILE, Registry.SPACING, cluster.memory()::writeStatus);
   }
 
   private Introduction introduction() {

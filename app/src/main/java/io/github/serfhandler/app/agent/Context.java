@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SerfClient;
@@ -35,6 +36,11 @@ record Context(
 
   SerfClient client() {
     return connection.client();
+  }
+
+  /** Opens another client, which the caller must close. */
+  SerfClient newClient() {
+    return Factories.client(settings);
   }
 
   Path confDir() {

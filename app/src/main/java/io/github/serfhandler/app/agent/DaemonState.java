@@ -15,6 +15,7 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.rollout.TrafficResponder;
 import io.github.serfhandler.service.registry.CheckRequests;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.time.Clock;
@@ -34,6 +35,7 @@ record DaemonState(
     History history,
     ChangeRecorder recorder,
     RequestMonitor requests,
+    TrafficResponder traffic,
     ConnectionMonitor connections,
     Watchdog watchdog) {
   /**
@@ -55,6 +57,7 @@ record DaemonState(
     History history = new History(clock);
     NetworkServices network =
         new NetworkServices(metrics, services, configuration, problems, cluster, history);
+    RequestMonitor requests = new RequestMonitor(Context.log(ManagedFiles.class));
     return new DaemonState(
         metrics,
         services,
@@ -66,7 +69,8 @@ record DaemonState(
         budget,
         history,
         new ChangeRecorder(history),
-        new RequestMonitor(Context.log(ManagedFiles.class)),
+        requests,
+        new TrafficResponder(requests),
         new ConnectionMonitor(Context.log(ManagedFiles.class)),
         Watchdog.ofThisProcess());
   }

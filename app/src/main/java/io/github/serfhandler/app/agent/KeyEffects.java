@@ -13,20 +13,12 @@ import java.util.List;
 import java.util.Set;
 
 /** Describes and awaits the file updates, reloads and commands of a key change. Thread-safe. */
-final class KeyEffects implements Replica.Effects {
-  private final ManagedFiles files;
-  private final List<FileSpec> specs;
-  private final List<Rule> rules;
-
-  KeyEffects(ManagedFiles files, List<FileSpec> specs, List<Rule> rules) {
-    this.files = files;
-    this.specs = specs;
-    this.rules = rules;
-  }
+record KeyEffects(ManagedFiles managed, List<FileSpec> specs, List<Rule> rules)
+    implements Replica.Effects {
 
   @Override
   public String await(Key key, Duration timeout) throws InterruptedException {
-    return files.await(key.toString(), timeout).reason();
+    return managed.await(key.toString(), timeout).reason();
   }
 
   @Override
@@ -36,7 +28,7 @@ final class KeyEffects implements Replica.Effects {
 
   @Override
   public boolean isStuck(Key key) {
-    return files.progress(key.toString()).isStuck();
+    return managed.progress(key.toString()).isStuck();
   }
 
   @Override
@@ -56,7 +48,7 @@ final class KeyEffects implements Replica.Effects {
         effects.add("runs " + redacted(rule.run().get()));
       }
     }
-    files.readers(key.toString()).forEach(program -> effects.add("restarts " + program));
+    managed.readers(key.toString()).forEach(program -> effects.add("restarts " + program));
     return String.join("; ", effects);
   }
 

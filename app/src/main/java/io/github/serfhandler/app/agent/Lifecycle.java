@@ -69,27 +69,21 @@ public final class Lifecycle implements AutoCloseable {
     boolean finish(boolean last) throws InterruptedException;
   }
 
-  /** Closes a component without throwing checked exceptions. */
-  @FunctionalInterface
-  public interface End {
-    /** Closes the component within a few seconds. */
-    void close();
-  }
-
   private static final System.Logger LOG = System.getLogger(Lifecycle.class.getPackageName());
 
   private final Map<Part, Finish> finishes = new EnumMap<>(Part.class);
-  private final Map<Part, List<End>> ends = new EnumMap<>(Part.class);
+  private final Map<Part, List<Runnable>> ends = new EnumMap<>(Part.class);
 
-  public Lifecycle() {}
-
-  /** Adds a component to close with this lifecycle, after earlier components of the same part. */
-  public void add(Part part, End end) {
+  /**
+   * Adds a component to close with this lifecycle, after earlier components of the same part. It
+   * must close within a few seconds.
+   */
+  public void add(Part part, Runnable end) {
     ends.computeIfAbsent(part, unused -> new ArrayList<>()).add(end);
   }
 
   /** Adds a component whose work in progress can take a long time to finish. */
-  public void add(Part part, Finish finish, End end) {
+  public void add(Part part, Finish finish, Runnable end) {
     finishes.put(part, finish);
     add(part, end);
   }
@@ -109,10 +103,10 @@ public final class Lifecycle implements AutoCloseable {
   /** Closes all components in order, continuing after a failure. Idempotent. */
   @Override
   public void close() {
-    for (Map.Entry<Part, List<End>> part : ends.entrySet()) {
-      for (End end : part.getValue()) {
+    for (Map.Entry<Part, List<Runnable>> part : ends.entrySet()) {
+      for (Runnable end : part.getValue()) {
         try {
-          end.close();
+          end.run();
         } catch (RuntimeException e) {
           LOG.log(Level.ERROR, "internal error while stopping " + part.getKey(), e);
         }

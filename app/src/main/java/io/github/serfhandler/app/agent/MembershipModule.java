@@ -4,7 +4,6 @@ import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.sync.ConfigSync;
@@ -39,14 +38,15 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
   public void register(Registry registry) {
     ClusterMonitor cluster = context.state().cluster();
     NodeRemovals removals =
-        new NodeRemovals(this::newClient, context.state().budget(), cluster::forget, log());
+        new NodeRemovals(
+            context::newClient, context.state().budget(), cluster.memory()::forget, log());
     registry.lifecycle.add(Part.CLUSTER, removals::close);
     registry.userEvents.add(removals::received);
     MembershipRecorder recorder =
         new MembershipRecorder(context.state().history(), cluster.known());
     Runnable recordNodes = () -> recorder.nodes(cluster.known());
     registry.inMemory.add("history of members", Registry.SPACING, recordNodes);
-    registry.lifecycle.add(Part.CLUSTER, recordNodes::run);
+    registry.lifecycle.add(Part.CLUSTER, recordNodes);
     NamesakeFinder namesakes = namesakeFinder(registry);
     boolean hasPeerPort = sync.filter(running -> !running.tags().isEmpty()).isPresent();
     registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
@@ -68,8 +68,8 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
   private void reapEphemeralNodes(KeyringFile keyring, Registry registry) {
     EphemeralReaper reaper =
         new EphemeralReaper(
-            context.state().cluster(),
-            this::newClient,
+            context.state().cluster().memory(),
+            context::newClient,
             keyring::current,
             context.state().budget(),
             EphemeralReaper.DELAY,
@@ -116,10 +116,6 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
             endpoint.catalog(snapshot.catalog());
           }
         });
-  }
-
-  private SerfClient newClient() {
-    return Factories.client(context.settings());
   }
 
   private static System.Logger log() {

@@ -8,9 +8,10 @@ import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
-import io.github.serfhandler.haproxy.RequestMonitor;
 import io.github.serfhandler.membership.MembershipReport;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.rollout.RolloutQueries;
+import io.github.serfhandler.rollout.TrafficResponder;
 
 /** Responds to the queries of other nodes about this node's files, services and status. */
 record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
@@ -24,7 +25,7 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
           return reason.isEmpty() && query.inUse() ? cluster.reach().unreached(query) : reason;
         },
         context.state().connections()::remaining);
-    RequestMonitor requests = context.state().requests();
+    TrafficResponder requests = context.state().traffic();
     NodeQueries queries = handlers.queries();
     queries.register(Queries.DOWN_REASONS, none -> context.state().services().downReasons());
     queries.register(Queries.STATUS, cluster::answer);
@@ -47,8 +48,8 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
     queries.register(
         Queries.REACHABILITY,
         query -> requests.markObserver(cluster.reach().answer(query), query.seconds().keySet()));
-    queries.register(Queries.TRAFFIC, requests::report);
-    queries.register(Queries.REQUESTS, requests::answer);
+    queries.register(RolloutQueries.TRAFFIC, requests::report);
+    queries.register(RolloutQueries.REQUESTS, requests::answer);
     queries.register(Queries.HANDLER_NODES, none -> cluster.handlerNodes());
   }
 }

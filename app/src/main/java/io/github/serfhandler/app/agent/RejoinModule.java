@@ -67,7 +67,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     Reconnector reconnector =
         new Reconnector(
             context.state().cluster()::known,
-            this::newClient,
+            context::newClient,
             keyring.map(file -> file::current),
             context.state().budget(),
             log);
@@ -81,7 +81,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     Rejoiner rejoiner =
         new Rejoiner(
             context.state().cluster()::known,
-            this::newClient,
+            context::newClient,
             keyring::current,
             // The join command can change the names without restarting the daemon.
             () -> NodeAddress.setup(context.settings()).map(NodeSetup::hosts).orElse(List.of()),
@@ -114,7 +114,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
   @Override
   public void withdraw() {
     if (setup.isPresent()) {
-      try (SerfClient client = newClient()) {
+      try (SerfClient client = context.newClient()) {
         client.leave();
       } catch (SerfException e) {
         // The agent exits even if no member has received its message.
@@ -128,7 +128,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     if (context.state().budget().tryAcquire(Priority.BACKGROUND, 1) > 0) {
       return false;
     }
-    try (SerfClient client = newClient()) {
+    try (SerfClient client = context.newClient()) {
       NodeRemovals.announce(client, name);
       log.log(
           Level.INFO,
@@ -137,9 +137,5 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     } catch (SerfException e) {
       return false;
     }
-  }
-
-  private SerfClient newClient() {
-    return Factories.client(context.settings());
   }
 }

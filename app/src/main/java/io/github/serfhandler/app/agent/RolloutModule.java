@@ -37,6 +37,7 @@ final class RolloutModule implements AgentModule, SnapshotListener {
             Clock.systemUTC(),
             System::nanoTime,
             System.getLogger("io.github.serfhandler.rollout"));
+    rollouts.start();
   }
 
   @Override

@@ -9,7 +9,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.sync.ConfigSync;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
+import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutQueue;

@@ -22,7 +22,7 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
-import io.github.serfhandler.haproxy.traffic.AcceptedEffects;
+import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutParticipant;

@@ -92,7 +92,10 @@ class LockoutCheckTest {
     members.add(member(name, MemberStatus.ALIVE));
     daemons.put(
         name,
-        request -> new NodeStatus("1", List.of(), 0, failed, Map.of(), "", List.of()).payload());
+        request ->
+            new NodeStatus(
+                    "1", List.of(), 0, failed, Map.of(), "", List.of(), false, Map.of(), Set.of())
+                .payload());
   }
 
   private void assertStops(Stage stage, String... texts) {

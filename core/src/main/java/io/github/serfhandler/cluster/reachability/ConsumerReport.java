@@ -56,19 +56,6 @@ public record ConsumerReport(
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
   }
 
-  /** Creates a complete report. */
-  public ConsumerReport(
-      String node,
-      String program,
-      String service,
-      int instances,
-      int reached,
-      SortedMap<String, Reason> unreached,
-      boolean isInferred,
-      boolean isInDoubt) {
-    this(node, program, service, instances, reached, unreached, isInferred, isInDoubt, false);
-  }
-
   /** Returns whether the consumer is a load balancer. */
   public boolean isBalancer() {
     return !program.isEmpty();

@@ -4,23 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.MessageSize;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -98,18 +99,6 @@ public record ConsumerReports(
     return new ConsumerReports(found.uses, found.truncated, open);
   }
 
-  static List<String> fitting(Collection<String> names, int bytes) {
-    List<String> fitting = new ArrayList<>();
-    int room = bytes;
-    for (String name : names) {
-      room -= JsonValue.of(name).compact().getBytes(UTF_8).length + 1;
-      if (room >= 0) {
-        fitting.add(name);
-      }
-    }
-    return fitting;
-  }
-
   /**
    * Encodes a node's response. Reports of failures come first, then the requested services, then as
    * many others as fit.
@@ -122,21 +111,16 @@ public record ConsumerReports(
         Comparator.comparing((ConsumerReport use) -> use.reachesAll() || use.isInferred())
             .thenComparing(use -> !first.contains(use.service()))
             .thenComparing(use -> use.reachesAll() && !use.isInDoubt()));
-    List<JsonValue> entries = new ArrayList<>();
-    int room = MAX_BYTES;
-    for (ConsumerReport use : ordered) {
-      JsonValue entry = json(use);
-      room -= entry.compact().getBytes(UTF_8).length + 1;
-      if (room < 0) {
-        break;
-      }
-      entries.add(entry);
-    }
-    JsonObject.Builder answer = JsonObject.builder().put(USES, JsonArray.of(entries));
+    List<ConsumerReport> sent = MessageSize.fitting(ordered, ConsumerReports::json, MAX_BYTES);
+    JsonObject.Builder answer =
+        JsonObject.builder().put(USES, Json.toArray(sent, ConsumerReports::json));
     if (isConnecting) {
       answer.put(CONNECTING, true);
     }
-    return (room < 0 ? answer.put("more", true) : answer).build().compact().getBytes(UTF_8);
+    if (sent.size() < own.size()) {
+      answer.put("more", true);
+    }
+    return answer.build().compact().getBytes(UTF_8);
   }
 
   private static JsonValue json(ConsumerReport use) {
@@ -151,7 +135,8 @@ public record ConsumerReports(
       List<Map.Entry<Reason, List<String>>> first =
           use.byReason().entrySet().stream().limit(3).toList();
       for (Map.Entry<Reason, List<String>> one : first) {
-        List<String> nodes = fitting(one.getValue(), MAX_NAME_BYTES / first.size());
+        List<String> nodes =
+            MessageSize.fitting(one.getValue(), JsonValue::of, MAX_NAME_BYTES / first.size());
         named += nodes.size();
         reasons.put(
             SafeText.shorten(LegacyReasons.write(one.getKey()), MAX_TEXT),
@@ -170,9 +155,9 @@ public record ConsumerReports(
   /** Decodes one node's response for {@link Queries#DEPENDENCIES}. */
   public static ConsumerReports decode(String node, byte[] payload) {
     JsonValue json = JsonValue.parseMessage(payload);
-    List<JsonValue> rows = json.required(USES).asArray().elements();
+
     return new ConsumerReports(
-        Map.of(node, rows.stream().map(row -> use(node, row)).toList()),
+        Map.of(node, Json.toList(json.required(USES), row -> use(node, row))),
         json.member("more").isPresent() ? Set.of(node) : Set.of(),
         json.member(CONNECTING).isPresent() ? Set.of(node) : Set.of());
   }
@@ -211,16 +196,11 @@ public record ConsumerReports(
     }
     String marks = isWell ? "" : values.get(4).asText();
     SortedMap<String, Reason> unreached = new TreeMap<>();
-    (isWell ? JsonObject.EMPTY : values.get(5).asObject())
-        .members()
-        .forEach(
-            (reason, nodes) ->
-                nodes
-                    .asArray()
-                    .forEach(
-                        name ->
-                            unreached.put(
-                                text(name.asText()), LegacyReasons.readFailure(text(reason)))));
+    JsonValue byReason = isWell ? JsonObject.EMPTY : values.get(5);
+    for (var nodes : Json.toMap(byReason, Json::texts).entrySet()) {
+      Reason reason = LegacyReasons.readFailure(text(nodes.getKey()));
+      nodes.getValue().forEach(name -> unreached.put(text(name), reason));
+    }
     return new ConsumerReport(
         node,
         text(values.get(1).asText()),
@@ -244,9 +224,7 @@ public record ConsumerReports(
    */
   public ConsumerReports with(String self, List<ConsumerReport> own, Catalog members) {
     Map<String, List<ConsumerReport>> all = new HashMap<>(uses);
-    all.keySet()
-        .removeIf(
-            name -> members.node(name).filter(one -> one.status() == MemberStatus.ALIVE).isEmpty());
+    all.keySet().removeIf(name -> !KnownNodes.isAlive(members, name));
     all.put(self, own);
     Set<String> others = new HashSet<>(truncated);
     others.remove(self);

@@ -2,13 +2,14 @@ package io.github.serfhandler.cluster.reachability;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.cluster.MessageSize;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -45,12 +46,9 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
   }
 
   public byte[] payload() {
-    JsonObject.Builder json =
-        JsonObject.builder()
-            .put(
-                "first",
-                JsonArray.ofTexts(
-                    ConsumerReports.fitting(new TreeSet<>(first), ConsumerReports.MAX_NAME_BYTES)));
+    List<String> names =
+        MessageSize.fitting(new TreeSet<>(first), JsonValue::of, ConsumerReports.MAX_NAME_BYTES);
+    JsonObject.Builder json = JsonObject.builder().put("first", JsonArray.ofTexts(names));
     proof.ifPresent(age -> json.put("asker", asker).put("proof", age.toMillis()));
     return json.build().compact().getBytes(UTF_8);
   }
@@ -62,10 +60,8 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
   public static DependencyQuery parse(byte[] payload) {
     try {
       JsonValue json = JsonValue.parseMessage(payload);
-      Set<String> first = new HashSet<>();
-      json.required("first").asArray().forEach(name -> first.add(name.asText()));
       return new DependencyQuery(
-          first,
+          Set.copyOf(Json.texts(json.required("first"))),
           Json.text(json, "asker"),
           json.member("proof")
               .map(age -> Math.max(MIN_MILLIS, Math.min(MAX_MILLIS, age.asLong())))

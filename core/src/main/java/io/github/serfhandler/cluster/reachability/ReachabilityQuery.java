@@ -2,17 +2,18 @@ package io.github.serfhandler.cluster.reachability;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.cluster.MessageSize;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
-import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * A Serf query that asks all nodes whether they can reach the services that they consume on certain
@@ -60,23 +61,12 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
 
   /** Returns a query about the first nodes that fit. The caller must ask again about the others. */
   public static ReachabilityQuery of(Map<String, Long> seconds) {
-    Map<String, Long> fitting = new HashMap<>();
-    int room = MAX_BYTES;
-    for (Map.Entry<String, Long> node : seconds.entrySet()) {
-      room -=
-          (JsonValue.of(node.getKey()).compact() + ":" + node.getValue()).getBytes(UTF_8).length;
-      if (--room >= 0) {
-        fitting.put(node.getKey(), node.getValue());
-      }
-    }
-    return new ReachabilityQuery(fitting);
+    return new ReachabilityQuery(MessageSize.fitting(seconds, JsonValue::of, MAX_BYTES));
   }
 
   /** Returns the payload that {@link #parse} reads. */
   public byte[] payload() {
-    JsonObject.Builder json = JsonObject.builder();
-    seconds.forEach((node, age) -> json.put(node, (long) age));
-    return json.build().compact().getBytes(UTF_8);
+    return Json.toObject(seconds, JsonValue::of).compact().getBytes(UTF_8);
   }
 
   /**
@@ -85,13 +75,8 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
    * @throws JsonException if it is not valid
    */
   public static ReachabilityQuery parse(byte[] payload) {
-    Map<String, Long> seconds = new HashMap<>();
-    JsonValue.parseMessage(payload)
-        .asObject()
-        .members()
-        .forEach(
-            (node, age) ->
-                seconds.put(node, Math.max(MIN_SECONDS, Math.min(MAX_SECONDS, age.asLong()))));
+    Map<String, Long> seconds = Json.toMap(JsonValue.parseMessage(payload), JsonValue::asLong);
+    seconds.replaceAll((node, age) -> Math.max(MIN_SECONDS, Math.min(MAX_SECONDS, age)));
     return new ReachabilityQuery(seconds);
   }
 
@@ -101,28 +86,11 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     ordered.sort(
         Comparator.comparing((UnconfirmedTarget doubt) -> doubt.seconds == 0)
             .thenComparing(UnconfirmedTarget::seconds));
-    List<JsonValue> entries = new ArrayList<>();
-    int room = MAX_BYTES;
-    long omitted = Long.MAX_VALUE;
-    for (UnconfirmedTarget doubt : ordered) {
-      JsonValue entry = json(doubt);
-      room -= entry.compact().getBytes(UTF_8).length + 1;
-      if (room >= 0) {
-        entries.add(entry);
-      } else {
-        omitted = Math.min(omitted, doubt.seconds);
-      }
-    }
-    if (room < 0) {
-      entries.add(
-          json(
-              new UnconfirmedTarget(
-                  "",
-                  Reason.unreachable("others", "", Reason.of(Reason.Code.CONNECTING)),
-                  omitted,
-                  false)));
-    }
-    return JsonArray.of(entries).compact().getBytes(UTF_8);
+    List<UnconfirmedTarget> sent = MessageSize.fitting(ordered, ReachabilityQuery::json, MAX_BYTES);
+    Reason others = Reason.unreachable("others", "", Reason.of(Reason.Code.CONNECTING));
+    OptionalLong omitted = ordered.stream().skip(sent.size()).mapToLong(one -> one.seconds).min();
+    omitted.ifPresent(seconds -> sent.add(new UnconfirmedTarget("", others, seconds, false)));
+    return Json.toArray(sent, ReachabilityQuery::json).compact().getBytes(UTF_8);
   }
 
   private static JsonValue json(UnconfirmedTarget doubt) {

@@ -435,7 +435,8 @@ final class ReachabilityTracker {
         reached,
         unreached,
         isGuess(service),
-        isInDoubt);
+        isInDoubt,
+        /* omitsNodes= */ false);
   }
 
   /**

@@ -13,7 +13,6 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfProtocolException;
 import io.github.serfhandler.client.SerfTimeoutException;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.cluster.MemberSurvey;
 import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.SerfReader;
@@ -41,7 +40,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,12 +48,11 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon's view of the other nodes. It remembers them, responds to their status queries, and
- * queries them while someone is watching the status. Thread-safe.
+ * The daemon's view of the other nodes. It feeds the {@link NodeMemory}, responds to their status
+ * queries, and queries them while someone is watching the status. Thread-safe.
  *
  * <p>On a new node, the monitor sends one query if some members run an earlier release, which has
  * no other way to learn that serf-handler runs here. It then sends nothing until {@link
@@ -65,7 +62,7 @@ import org.jspecify.annotations.Nullable;
  * is only reported if that persists, so a restart of serf-handler is not reported as a problem.
  */
 public final class ClusterMonitor
-    implements SnapshotListener, MemberSurvey.Memory, RecordExchange.Releases, AutoCloseable {
+    implements SnapshotListener, RecordExchange.Releases, AutoCloseable {
   /**
    * How long a cluster problem must last before it is reported, since Serf may be restarting on a
    * node.
@@ -92,14 +89,13 @@ public final class ClusterMonitor
   /** How long responses stay valid as a source of rolling update progress. */
   private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
-  private static final long WRITE_NANOS = Duration.ofSeconds(2).toNanos();
-
   private final Supplier<SerfClient> agent;
   private final ProblemList problems;
   private final String version;
   private final Clock clock;
   private final LongSupplier nanoTime;
   private final System.Logger log;
+  private final NodeMemory memory;
   private final ReasonQueries reasons;
   private final ReachabilityMonitor reach;
   private final SuspectChanges suspects;
@@ -109,20 +105,8 @@ public final class ClusterMonitor
   private final Tracked<List<Problem>> clusterProblems = new Tracked<>(List.of());
   private final Tracked<Map<String, Long>> foundElsewhere = new Tracked<>(Map.of());
 
-  /** Tracked separately, because each change causes another snapshot. */
-  private final Tracked<Set<String>> withoutRecords = new Tracked<>(Set.of());
-
-  private final Trigger newNodes = new Trigger();
-
   /** Fires when the snapshot or the valid responses change. */
   private final Trigger newStatus = new Trigger();
-
-  // Confined to the thread that writes the files.
-  private @Nullable StateFile file;
-  private KnownNodes written = KnownNodes.NONE;
-  private long nextWrite;
-
-  private volatile boolean mayHaveRestarted = true;
 
   private volatile @Nullable ConfigFreshness keys;
   private volatile boolean failsOpen = true;
@@ -133,16 +117,9 @@ public final class ClusterMonitor
   @GuardedBy("this")
   private Snapshot snapshot = Snapshot.of(View.EMPTY);
 
-  /** Written under the lock, and read without it by threads that must not wait. */
-  private volatile KnownNodes known = KnownNodes.NONE;
-
   /** Whether nodes with earlier releases have yet to learn that serf-handler runs here. */
   @GuardedBy("this")
   private boolean isNew;
-
-  /** The releases that members have shown since the last pass, before they were known. */
-  @GuardedBy("this")
-  private final Map<String, Release> early = new HashMap<>();
 
   /** The {@code nanoTime} of the next query; null if none is scheduled. */
   @GuardedBy("this")
@@ -233,7 +210,7 @@ public final class ClusterMonitor
     this.budget = budget;
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
-    this.nextWrite = askedAt;
+    this.memory = new NodeMemory(clock, nanoTime, worker::signal);
     this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, nanoTime);
     problems.others("cluster", clusterProblems::get);
     problems.foundElsewhere(foundElsewhere::get);
@@ -254,6 +231,16 @@ public final class ClusterMonitor
    */
   public ReachabilityMonitor reach() {
     return reach;
+  }
+
+  /** Returns the store of the known nodes. */
+  public NodeMemory memory() {
+    return memory;
+  }
+
+  /** See {@link NodeMemory#known}. */
+  public KnownNodes known() {
+    return memory.known();
   }
 
   /** Returns the recent configuration changes on this node. */
@@ -301,14 +288,8 @@ public final class ClusterMonitor
    * @param next the file with the nodes that an earlier process knew
    */
   public void attach(StateFile next, @Nullable ConfigFreshness ownKeys) {
-    file = next;
     keys = ownKeys;
-    KnownNodes saved =
-        known.equals(KnownNodes.NONE) ? next.read(KnownNodes.NONE, KnownNodes::parse) : null;
-    synchronized (this) {
-      setKnown(saved == null ? known : saved);
-      written = known;
-    }
+    memory.attach(next);
   }
 
   /** Sets the value of {@code fail_open} that responses report, even before the first snapshot. */
@@ -323,7 +304,7 @@ public final class ClusterMonitor
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    mayHaveRestarted = true;
+    memory.agentLost();
     wasDisconnected =
         reason instanceof SerfConnectionException
             && !(reason instanceof SerfTimeoutException || reason instanceof SerfProtocolException);
@@ -336,54 +317,37 @@ public final class ClusterMonitor
       forgetSilenceOfChangedNodes(next.catalog());
       Snapshot before = snapshot;
       snapshot = next;
-      isNew |=
-          !known.self().equals(snapshot.self())
-              || snapshot.node(snapshot.self()).filter(KnownNodes::isRemoved).isPresent();
-      // Missing nodes expire after a week, for which the periodic comparison is prompt enough.
-      if (mayHaveRestarted
-          || !KnownNodes.hasSameMembers(before, next)
-          || (next == before && !known.isComplete())) {
-        setKnown(known.next(next.self(), next.catalog(), mayHaveRestarted, clock.millis()));
-        scheduleIntroduction();
+      if (!isNew
+          && (!memory.peek().self().equals(next.self())
+              || next.node(next.self()).filter(KnownNodes::isRemoved).isPresent())) {
+        isNew = true;
+        worker.signal();
       }
-      setKnown(early.isEmpty() ? known : known.withReleases(early));
-      early.clear();
+      memory.read(before, next);
       if (next != before) {
         newStatus.fire();
       }
       worker.start("cluster-status", this::ask, log);
     }
     reach.read(next);
-    mayHaveRestarted = false;
-  }
-
-  @GuardedBy("this")
-  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
-  private void setKnown(KnownNodes next) {
-    if (next != known) {
-      known = next;
-      withoutRecords.set(next.running(Release.WITHOUT_RECORDS));
-      newNodes.fire();
-      scheduleIntroduction();
-    }
   }
 
   @GuardedBy("this")
   private void scheduleIntroduction() {
     if (due == null && !isAsking && needsIntroduction()) {
       due = askedAt + PAUSE_NANOS;
-      worker.signal();
     }
   }
 
   @GuardedBy("this")
   private boolean needsIntroduction() {
+    KnownNodes known = memory.peek();
     return isNew && (known.hasAlive(Release.EARLIER) || known.hasAlive(Release.WITHOUT_RECORDS));
   }
 
   @GuardedBy("this")
   private void forgetSilenceOfChangedNodes(Catalog next) {
-    for (String name : isAsking ? known.nodes().keySet() : status.silent()) {
+    for (String name : isAsking ? memory.peek().nodes().keySet() : status.silent()) {
       if (!snapshot.catalog().node(name).equals(next.node(name))) {
         forgetSilence(name);
       }
@@ -401,60 +365,22 @@ public final class ClusterMonitor
     }
   }
 
-  /**
-   * Saves the known nodes if they have changed, at most once every two to ten seconds, depending on
-   * their number. Must be called by the thread that writes the files.
-   */
-  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
-  public void writeStatus() {
-    if (known() != written && Reactions.isDue(nextWrite - nanoTime.getAsLong())) {
-      write();
-    }
-  }
-
-  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
-  private void write() {
-    KnownNodes latest = known();
-    if (file != null && latest != written) {
-      file.write(latest.json().compact() + "\n");
-      written = file.isWritten() ? latest : written;
-      nextWrite = nanoTime.getAsLong() + WRITE_NANOS * Math.min(5, 1 + latest.nodes().size() / 20);
-    }
-  }
-
-  @Override
-  public KnownNodes known() {
-    newNodes.track();
-    return known;
-  }
-
-  @Override
-  public synchronized void update(UnaryOperator<KnownNodes> change) {
-    setKnown(change.apply(known));
-  }
-
   @Override
   public Set<String> withoutRecords() {
-    return withoutRecords.get();
+    return memory.withoutRecords();
   }
 
   @Override
-  public void heard(String node, boolean isCurrent) {
-    heard(node, isCurrent ? Release.CURRENT : Release.EARLIER);
+  public synchronized void heard(String node, boolean isCurrent) {
+    heardFrom(node);
+    memory.heard(node, isCurrent ? Release.CURRENT : Release.EARLIER);
   }
 
-  private synchronized void heard(String node, Release release) {
-    if (known.nodes().containsKey(node)) {
+  @GuardedBy("this")
+  private void heardFrom(String node) {
+    if (memory.peek().nodes().containsKey(node)) {
       forgetSilence(node);
-      setKnown(known.release(node) == release ? known : known.withReleases(Map.of(node, release)));
-    } else if (early.size() < KnownNodes.MAX_NODES) {
-      early.put(node, release);
     }
-  }
-
-  /** Forgets a node that has been removed from the cluster. */
-  public synchronized void forget(String node) {
-    setKnown(known.without(node));
   }
 
   /**
@@ -474,6 +400,7 @@ public final class ClusterMonitor
       }
       watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
       long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
+      scheduleIntroduction(); // A monitoring program must not delay it.
       if (worker.isStarted() && (due == null || isUrgent || wait < due - now)) {
         due = now + wait;
       }
@@ -515,6 +442,7 @@ public final class ClusterMonitor
     int queries;
     synchronized (this) {
       long now = nanoTime.getAsLong();
+      scheduleIntroduction();
       if (due == null || due - now > 0) {
         return due == null ? WorkerThread.NEVER : due - now;
       }
@@ -536,7 +464,7 @@ public final class ClusterMonitor
       isIntroduction = needsIntroduction();
       due = null;
       seen = snapshot;
-      nodes = known;
+      nodes = memory.peek();
       askedAt = now;
       share = -1;
       changed.clear();
@@ -566,7 +494,6 @@ public final class ClusterMonitor
         // Keep querying until the problem is resolved.
         due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members());
       }
-      scheduleIntroduction();
     }
     return 0;
   }
@@ -592,7 +519,7 @@ public final class ClusterMonitor
   }
 
   private synchronized void accept(ClusterStatus answers) {
-    setKnown(answers.update(known));
+    memory.update(answers::update);
 
     status = answers;
     found = answers.found();
@@ -603,7 +530,7 @@ public final class ClusterMonitor
 
   /** Returns the response to {@link SerfOnlyNodes#QUERY}; empty for no response. */
   public synchronized byte[] handlerNodes() {
-    return SerfOnlyNodes.answer(snapshot.catalog(), known, clock.millis());
+    return SerfOnlyNodes.answer(snapshot.catalog(), memory.peek(), clock.millis());
   }
 
   /** Returns the response to another node's {@link NodeStatus#QUERY}. */
@@ -612,12 +539,11 @@ public final class ClusterMonitor
     KnownNodes nodes;
     synchronized (this) {
       if (!asker.isEmpty()) {
-        setKnown(known.withHandler(Set.of(asker)));
-        Release last = known.release(asker);
-        heard(asker, last == Release.WITHOUT_RECORDS ? last : Release.UNCONFIRMED);
+        heardFrom(asker);
+        memory.introduced(asker);
       }
       seen = snapshot;
-      nodes = known;
+      nodes = memory.peek();
     }
     ConfigFreshness own = keys;
     Set<String> products = seen.subscription().products();
@@ -690,6 +616,6 @@ public final class ClusterMonitor
 
     reasons.close();
     reach.close();
-    write();
+    memory.write();
   }
 }

@@ -238,10 +238,7 @@ public final class ClusterProblems {
     addTags();
     if (alive > KnownNodes.MAX_NODES) {
       problems.add(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.STATUS_INCOMPLETE,
-                  "status does not cover all nodes")
+          ClusterStatus.incompleteNote("status does not cover all nodes")
               .because(
                   "it queries at most %d of the %d other nodes"
                       .formatted(KnownNodes.MAX_NODES, alive))

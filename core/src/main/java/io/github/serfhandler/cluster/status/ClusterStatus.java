@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.status.NodeStatus.Keys;
@@ -17,14 +16,17 @@ import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -52,7 +54,7 @@ public record ClusterStatus(
 
   /** The empty status, used before the first query. */
   public static final ClusterStatus NONE =
-      new ClusterStatus(Map.of(), Set.of(), Set.of(), Map.of());
+      new ClusterStatus(Map.of(), Set.of(), Set.of(), Map.of(), List.of());
 
   public ClusterStatus {
     answers = Map.copyOf(answers);
@@ -60,14 +62,6 @@ public record ClusterStatus(
     failed = Set.copyOf(failed);
     ports = Map.copyOf(ports);
     additional = List.copyOf(additional);
-  }
-
-  public ClusterStatus(
-      Map<String, NodeStatus> answers,
-      Set<String> asked,
-      Set<String> failed,
-      Map<String, Port> ports) {
-    this(answers, asked, failed, ports, List.of());
   }
 
   /**
@@ -103,6 +97,17 @@ public record ClusterStatus(
         status ->
             status.problems().stream()
                 .anyMatch(one -> one.code().isOfRequests() && one.about().equals(service)));
+  }
+
+  /** Groups the nodes by the names in their responses. */
+  private Map<String, Set<String>> nodesBy(Function<NodeStatus, Collection<String>> names) {
+    Map<String, Set<String>> nodes = new TreeMap<>();
+    for (var answer : answers.entrySet()) {
+      for (String name : names.apply(answer.getValue())) {
+        nodes.computeIfAbsent(name, first -> new TreeSet<>()).add(answer.getKey());
+      }
+    }
+    return nodes;
   }
 
   private Set<String> nodes(Predicate<NodeStatus> filter) {
@@ -143,13 +148,7 @@ public record ClusterStatus(
 
   /** Returns the members that only one node sees as failed, grouped by that node. */
   private Map<String, Set<String>> losses() {
-    Map<String, Set<String>> found = new TreeMap<>();
-    answers.forEach(
-        (node, status) ->
-            status
-                .failed()
-                .names()
-                .forEach(name -> found.computeIfAbsent(name, of -> new TreeSet<>()).add(node)));
+    Map<String, Set<String>> found = nodesBy(status -> status.failed().names());
     Map<String, Set<String>> losses = new TreeMap<>();
     found.forEach(
         (name, nodes) -> {
@@ -165,13 +164,8 @@ public record ClusterStatus(
    * accept different signed configuration.
    */
   private Set<String> nodesOfOtherCluster() {
-    Map<String, Set<String>> clusters = new TreeMap<>();
-    answers.forEach(
-        (node, status) -> {
-          if (!status.cluster().isEmpty()) {
-            clusters.computeIfAbsent(status.cluster(), of -> new TreeSet<>()).add(node);
-          }
-        });
+    Map<String, Set<String>> clusters = nodesBy(status -> List.of(status.cluster()));
+    clusters.remove("");
     Set<String> most =
         clusters.values().stream().max(Comparator.comparingInt(Set::size)).orElse(Set.of());
     Set<String> others = new TreeSet<>();
@@ -181,32 +175,21 @@ public record ClusterStatus(
 
   /** Returns the nodes whose configuration differs from that of the others, by product. */
   private Map<String, Set<String>> different() {
-    Map<String, Map<String, Keys>> products = new TreeMap<>();
-    answers.forEach(
-        (node, status) ->
-            status
-                .keys()
-                .forEach(
-                    (product, keys) ->
-                        products
-                            .computeIfAbsent(product, name -> new TreeMap<>())
-                            .put(node, keys)));
-    Map<String, Set<String>> different = new TreeMap<>();
-    products.forEach(
-        (product, nodes) -> {
-          Set<String> found = different(nodes);
-          if (!found.isEmpty()) {
-            different.put(product, found);
-          }
-        });
-    return different;
+    Map<String, Set<String>> products = nodesBy(status -> status.keys().keySet());
+    products.replaceAll((product, nodes) -> different(product));
+    products.values().removeIf(Set::isEmpty);
+    return products;
   }
 
   /**
    * Returns the nodes that lack versions which other nodes have had for several seconds. If no node
    * has recent changes, the digests must match too, and the nodes in the minority are returned.
    */
-  private static Set<String> different(Map<String, Keys> nodes) {
+  private Set<String> different(String product) {
+    Map<String, Keys> nodes = new TreeMap<>();
+    answers.forEach(
+        (node, status) ->
+            Optional.ofNullable(status.keys().get(product)).ifPresent(it -> nodes.put(node, it)));
     long settled = 0;
     long newest = 0;
     boolean isQuiet = true;
@@ -370,11 +353,16 @@ public record ClusterStatus(
     }
   }
 
+  /** Returns a note about something that the status does not cover. */
+  static Problem incompleteNote(String text) {
+    return Problem.of(Problem.Severity.NOTE, ProblemCode.STATUS_INCOMPLETE, text);
+  }
+
   private void addOmitted(NodeStatus.Flag flag, String text, List<Problem> problems) {
     Set<String> nodes = nodes(status -> status.flags().contains(flag));
     if (!nodes.isEmpty()) {
       problems.add(
-          Problem.of(Problem.Severity.NOTE, ProblemCode.STATUS_INCOMPLETE, text)
+          incompleteNote(text)
               .because("they do not all fit in the node's response")
               .fix("for all products, run: serf-handler config status")
               .on(nodes));
@@ -396,14 +384,11 @@ public record ClusterStatus(
    */
   private void addForgotten(Snapshot snapshot, List<Problem> problems) {
     Map<String, Set<String>> forgotten = new TreeMap<>(); // Grouped by the node that lists them.
-    Set<String> seen = new TreeSet<>();
-    new TreeMap<>(answers)
+    nodesBy(status -> status.failed().names())
         .forEach(
-            (node, status) -> {
-              for (String name : status.failed().names()) {
-                if (snapshot.catalog().node(name).isEmpty() && seen.add(name)) {
-                  forgotten.computeIfAbsent(node, of -> new TreeSet<>()).add(name);
-                }
+            (name, nodes) -> {
+              if (snapshot.catalog().node(name).isEmpty()) {
+                forgotten.computeIfAbsent(Collections.min(nodes), of -> new TreeSet<>()).add(name);
               }
             });
     forgotten.forEach(
@@ -502,10 +487,6 @@ public record ClusterStatus(
   }
 
   private static boolean isAlive(String name, Snapshot snapshot) {
-    return snapshot
-        .catalog()
-        .node(name)
-        .filter(node -> node.status() == MemberStatus.ALIVE)
-        .isPresent();
+    return KnownNodes.isAlive(snapshot.catalog(), name);
   }
 }

@@ -78,9 +78,7 @@ public final class EphemeralCopies {
   }
 
   private static Problem note(String product) {
-    return Problem.of(
-            Problem.Severity.NOTE,
-            ProblemCode.STATUS_INCOMPLETE,
+    return ClusterStatus.incompleteNote(
             "no permanent node has confirmed a copy of the configuration of " + product)
         .because("a node has just started or reloaded, or cannot list all of its products")
         .fix("to list the copies, run: serf-handler config status " + product)

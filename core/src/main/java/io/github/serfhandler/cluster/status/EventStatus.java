@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -22,11 +21,9 @@ public final class EventStatus {
   private static final String FIELD = "event";
 
   static final QueryType<String, NodeStatus> TYPE =
-      new QueryType<>(
+      QueryType.ofText(
           NodeStatus.QUERY,
-          Queries.STATUS.requestEncoder(),
-          Queries.STATUS.requestDecoder(),
-          (node, bytes) ->
+          bytes ->
               NodeStatus.parse(
                   JsonValue.parseMessage(bytes).required(FIELD).compact().getBytes(UTF_8)));
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.MessageSize;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
 import io.github.serfhandler.config.RejectedException;
@@ -129,9 +130,6 @@ public record NodeStatus(
    *     releases, only if it has no versions at all
    */
   public record Keys(String digest, long versions, int recent, boolean isEmpty) {
-    public Keys(String digest, long versions, int recent) {
-      this(digest, versions, recent, versions == 0);
-    }
 
     static Keys of(ProductStatus status, int recent) {
       String digest = status.digest();
@@ -171,49 +169,18 @@ public record NodeStatus(
     flags = Set.copyOf(flags);
   }
 
-  /** Creates the status of a node that consumes no services and has seen no cluster problems. */
-  public NodeStatus(
-      String version,
-      List<Problem> problems,
-      int omittedProblems,
-      FailedMembers failed,
-      Map<String, Keys> keys,
-      String cluster,
-      List<RolloutProgress> rollouts) {
-    this(
-        version,
-        problems,
-        omittedProblems,
-        failed,
-        keys,
-        cluster,
-        rollouts,
-        /* isConsumer= */ false,
-        Map.of(),
-        Set.of());
-  }
-
   /** Returns a copy with the node's consumer flag and as many of the first-seen times as fit. */
   NodeStatus withObservations(boolean usesServices, Map<String, Long> times) {
-    Map<String, Long> fitting = new TreeMap<>();
     int room = MAX_BYTES - payload().length - "'found':{},'uses':true,".length();
-    for (Map.Entry<String, Long> time : times.entrySet()) {
-      room -= ("'" + time.getKey() + "':" + time.getValue() + ",").length();
-      if (room >= 0 && fitting.size() < MAX_TIMES) {
-        fitting.put(time.getKey(), time.getValue());
-      }
-    }
+    Map<String, Long> fitting = MessageSize.fitting(times, JsonValue::of, room);
+    fitting.keySet().retainAll(fitting.keySet().stream().limit(MAX_TIMES).toList());
+    return copy(problems, omittedProblems, usesServices, fitting, flags);
+  }
+
+  private NodeStatus copy(
+      List<Problem> sent, int omitted, boolean uses, Map<String, Long> times, Set<Flag> all) {
     return new NodeStatus(
-        version,
-        problems,
-        omittedProblems,
-        failed,
-        keys,
-        cluster,
-        rollouts,
-        usesServices,
-        fitting,
-        flags);
+        version, sent, omitted, failed, keys, cluster, rollouts, uses, times, all);
   }
 
   /** Returns the problems as those of a node, with a further one if any were omitted. */
@@ -240,17 +207,7 @@ public record NodeStatus(
     if (applies) {
       all.add(flag);
     }
-    return new NodeStatus(
-        version,
-        problems,
-        omittedProblems,
-        failed,
-        keys,
-        cluster,
-        rollouts,
-        isConsumer,
-        found,
-        all);
+    return copy(problems, omittedProblems, isConsumer, found, all);
   }
 
   /**
@@ -266,14 +223,8 @@ public record NodeStatus(
       Map<String, Keys> keys,
       String cluster,
       List<RolloutProgress> rollouts) {
-    Map<String, Keys> fitting = new TreeMap<>();
-    int room = MAX_KEYS_BYTES;
-    for (Map.Entry<String, Keys> product : new TreeMap<>(keys).entrySet()) {
-      room -= product.getKey().length() + product.getValue().json().compact().length() + 4;
-      if (room >= 0) {
-        fitting.put(product.getKey(), product.getValue());
-      }
-    }
+    Map<String, Keys> fitting =
+        MessageSize.fitting(new TreeMap<>(keys), Keys::json, MAX_KEYS_BYTES);
     FailedMembers listed =
         FailedMembers.of(
             catalog.nodes().stream().filter(node -> !node.isEphemeral()).toList(),
@@ -284,16 +235,20 @@ public record NodeStatus(
           AbsentNodes.renamed(catalog)); // A renamed machine does not know its own former name.
     }
     FailedMembers failed = new FailedMembers(names, listed.more() || known.hasForgottenFailures());
-    List<RolloutProgress> first = new ArrayList<>();
-    room = MAX_ROLLOUTS_BYTES;
-    for (RolloutProgress rollout : rollouts) {
-      room -= rollout.json().compact().getBytes(UTF_8).length + 1;
-      if (room >= 0 || first.isEmpty()) {
-        first.add(rollout);
-      }
-    }
+    int count = MessageSize.fitting(rollouts, RolloutProgress::json, MAX_ROLLOUTS_BYTES).size();
+    List<RolloutProgress> first = rollouts.stream().limit(Math.max(1, count)).toList();
     NodeStatus none =
-        new NodeStatus(version, List.of(), problems.size(), failed, fitting, cluster, first)
+        new NodeStatus(
+                version,
+                List.of(),
+                problems.size(),
+                failed,
+                fitting,
+                cluster,
+                first,
+                false,
+                Map.of(),
+                Set.of())
             .withFlag(Flag.KEYS_OMITTED, fitting.size() < keys.size())
             .withFlag(Flag.ROLLOUTS_OMITTED, first.size() < rollouts.size());
     for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
@@ -315,18 +270,7 @@ public record NodeStatus(
     for (Problem problem : all) {
       List<Problem> more = new ArrayList<>(status.problems);
       more.add(shorten(problem, maxText));
-      NodeStatus next =
-          new NodeStatus(
-              version,
-              more,
-              all.size() - more.size(),
-              failed,
-              keys,
-              cluster,
-              rollouts,
-              isConsumer,
-              found,
-              flags);
+      NodeStatus next = copy(more, all.size() - more.size(), isConsumer, found, flags);
       if (next.payload(0).length > MAX_BYTES) {
         break;
       }
@@ -340,14 +284,6 @@ public record NodeStatus(
    * truncated command would do something else.
    */
   private static Problem shorten(Problem problem, int max) {
-    List<String> instances = new ArrayList<>();
-    int room = max;
-    for (String instance : problem.instances()) {
-      room -= JsonValue.of(instance).compact().getBytes(UTF_8).length + 1;
-      if (room >= 0) {
-        instances.add(instance);
-      }
-    }
     return new Problem(
         problem.severity(),
         problem.kind(),
@@ -360,7 +296,7 @@ public record NodeStatus(
         List.of(),
         problem.since(),
         problem.code(),
-        instances);
+        MessageSize.fitting(problem.instances(), JsonValue::of, max));
   }
 
   /** Shortens an error message but keeps its remedy, which follows the last semicolon. */
@@ -410,13 +346,9 @@ public record NodeStatus(
       json.put("x", flags.stream().mapToInt(flag -> flag.bit).sum());
     }
     if (!found.isEmpty()) {
-      JsonObject.Builder times = JsonObject.builder();
-      found.forEach((problem, time) -> times.put(problem, (long) time));
-      json.put("found", times.build());
+      json.put("found", Json.toObject(found, JsonValue::of));
     }
-    JsonObject.Builder products = JsonObject.builder();
-    keys.forEach((product, one) -> products.put(product, one.json()));
-    return json.put("keys", products.build()).build().compact().getBytes(UTF_8);
+    return json.put("keys", Json.toObject(keys, Keys::json)).build().compact().getBytes(UTF_8);
   }
 
   private static JsonArray json(Problem problem, boolean hasRoomForCode) {
@@ -457,7 +389,7 @@ public record NodeStatus(
         values.get(6).asLong(),
         values.size() > 7 ? ProblemCode.of(values.get(7).asLong()) : ProblemCode.OTHER,
         values.size() > 8 && values.get(8) instanceof JsonArray instances
-            ? instances.elements().stream().map(NodeStatus::text).toList()
+            ? Json.toList(instances, NodeStatus::text)
             : List.of());
   }
 
@@ -491,34 +423,17 @@ public record NodeStatus(
    */
   public static NodeStatus parse(byte[] payload) {
     JsonValue json = JsonValue.parseMessage(payload);
-    List<Problem> problems = new ArrayList<>();
-    json.required("problems").asArray().forEach(one -> problems.add(problem(one)));
-    List<String> failed = new ArrayList<>();
-    json.member("failed")
-        .ifPresent(names -> names.asArray().forEach(name -> failed.add(name.asText())));
-    Map<String, Keys> keys = new TreeMap<>();
-    json.required("keys")
-        .asObject()
-        .members()
-        .forEach((product, one) -> keys.put(product, Keys.parse(one)));
-    List<RolloutProgress> rollouts = new ArrayList<>();
-    json.member("rollouts")
-        .ifPresent(all -> all.asArray().forEach(one -> rollouts.add(RolloutProgress.parse(one))));
-    Map<String, Long> found = new TreeMap<>();
-    json.member("found")
-        .map(times -> times.asObject().members())
-        .ifPresent(times -> times.forEach((problem, time) -> found.put(problem, time.asLong())));
     long bits = Json.number(json, "x");
     return new NodeStatus(
         json.required("version").asText(),
-        problems,
+        Json.toList(json.required("problems"), NodeStatus::problem),
         (int) Json.number(json, "others"),
-        new FailedMembers(failed, json.member("more").isPresent()),
-        keys,
+        new FailedMembers(Json.texts(Json.array(json, "failed")), json.member("more").isPresent()),
+        Json.toMap(json.required("keys"), Keys::parse),
         Json.text(json, "fleet"),
-        rollouts,
+        Json.toList(Json.array(json, "rollouts"), RolloutProgress::parse),
         json.member("uses").isPresent(),
-        found,
+        Json.toMap(Json.object(json, "found"), JsonValue::asLong),
         Stream.of(Flag.values())
             .filter(flag -> (bits & flag.bit) != 0)
             .collect(Collectors.toSet()));

@@ -13,6 +13,7 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.DownReasons;
@@ -45,8 +46,6 @@ public final class ReasonQueries implements AutoCloseable {
   private static final long NANOS_PER_NODE = Duration.ofMillis(200).toNanos();
   private static final long RETRY_NANOS = Duration.ofSeconds(10).toNanos();
   private static final long RESTART_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final long FIRST_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
-  private static final long MAX_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
   /**
    * The query state for a node with services that are down. It is discarded when the node's {@code
@@ -54,6 +53,7 @@ public final class ReasonQueries implements AutoCloseable {
    */
   private static final class Asked {
     final String down;
+    final Backoff pauses = new Backoff(Duration.ofMinutes(1), Duration.ofHours(1));
 
     /** Whether a query of the node is pending. */
     boolean isWaiting;
@@ -93,7 +93,7 @@ public final class ReasonQueries implements AutoCloseable {
     /** Records the result of a query; {@code answer} is null if there was no response. */
     void answered(@Nullable Map<String, Reason> answer, long now) {
       isWaiting = false;
-      pause = askedAt == null ? FIRST_PAUSE_NANOS : Math.min(2 * pause, MAX_PAUSE_NANOS);
+      pause = pauses.next().toNanos();
       askedAt = now;
       reasons = answer == null ? reasons : answer;
     }

@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.status;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfException;
@@ -132,9 +133,7 @@ public final class StatusQuery {
                 || eventAnswers.containsKey(name));
     if (!silent.isEmpty()) {
       problems.add(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.STATUS_INCOMPLETE,
+          ClusterStatus.incompleteNote(
                   "not checked, because neither a daemon nor serf-handler event responds")
               .fix(NodeStatus.MORE)
               .on(silent));
@@ -269,9 +268,7 @@ public final class StatusQuery {
     }
     if (!skipped.isEmpty()) {
       suspects.add(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.STATUS_INCOMPLETE,
+          ClusterStatus.incompleteNote(
                   "too many services fail to look up the configuration changes of each")
               .because("skipped: " + Names.of(skipped))
               .fix("run on their nodes: serf-handler history"));
@@ -302,22 +299,19 @@ public final class StatusQuery {
   private ClusterStatus status(Map<String, Port> ports) {
     Set<String> failed = names(MemberStatus.FAILED);
     failed.removeIf(known::isEphemeral); // The responses omit these too.
-    return new ClusterStatus(answers, asked, failed, ports);
+    return new ClusterStatus(answers, asked, failed, ports, List.of());
+  }
+
+  private void add(String node, Payload response) {
+    if (EventStatus.matches(response)) {
+      EventStatus.TYPE.response(node, response).ifPresent(one -> eventAnswers.put(node, one));
+    } else {
+      Queries.STATUS.response(node, response).ifPresent(one -> answers.put(node, one));
+    }
   }
 
   private void add(ClusterQuery.Answers found) {
-    found
-        .answers()
-        .forEach(
-            (node, response) -> {
-              if (EventStatus.matches(response)) {
-                EventStatus.TYPE
-                    .response(node, response)
-                    .ifPresent(one -> eventAnswers.put(node, one));
-              } else {
-                Queries.STATUS.response(node, response).ifPresent(one -> answers.put(node, one));
-              }
-            });
+    found.answers().forEach(this::add);
     if (eventAnswers.containsKey(snapshot.self())) {
       asked.remove(snapshot.self()); // A daemon with events: off.
     }

@@ -392,11 +392,10 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     if (changes.isEmpty()) {
       return JsonObject.EMPTY;
     }
-    JsonObject.Builder losses = JsonObject.builder();
-    services.forEach((name, loss) -> losses.put(name, loss.json()));
+
     return JsonObject.builder()
         .put("changes", Json.toArray(changes, RecentChange::json))
-        .put("services", losses.build())
+        .put("services", Json.toObject(services, InstanceLoss::json))
         .build();
   }
 
@@ -404,9 +403,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   public synchronized JsonValue restore(JsonValue saved) {
     if (catalog.nodes().isEmpty() && changes.isEmpty() && saved.member("changes").isPresent()) {
       changes.addAll(Json.toList(saved.required("changes"), RecentChange::parse));
-      for (var one : saved.required("services").asObject().members().entrySet()) {
-        services.put(one.getKey(), InstanceLoss.parse(one.getValue()));
-      }
+      services.putAll(Json.toMap(saved.required("services"), InstanceLoss::parse));
     }
     return saved;
   }

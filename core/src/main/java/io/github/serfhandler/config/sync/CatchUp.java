@@ -29,6 +29,10 @@ import java.util.function.Predicate;
  *
  * <p>The node compares with three others, since one may be just as new. The comparisons of
  * anti-entropy count too, and this class asks for more only once a client has had to wait.
+ *
+ * <p>The node waits for up to 2 minutes while versions keep arriving. It waits 4 s if no other
+ * daemon of the product is alive or only some respond, and 12 s if all are alive but silent. It
+ * does not wait if it knows no other node, or if its Serf agent is down.
  */
 final class CatchUp {
   /** The number of nodes that are asked at a time. */

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
  *       share falls below a twentieth.
  * </ul>
  */
-final class ClientResults {
+public final class ClientResults {
   private static final int MIN_WINDOW = 6;
   private static final int MIN_REQUESTS = 20;
   private static final int MIN_FAILURES = 10;
@@ -37,7 +37,7 @@ final class ClientResults {
   private static final long MEMORY_NANOS = 5 * MINUTE;
 
   /** Requests for which the load balancer found no instance count as errors. */
-  final RequestHistory history = new RequestHistory();
+  public final RequestHistory history = new RequestHistory();
 
   /** All requests that have ended. */
   FailureRate total = FailureRate.NONE;
@@ -110,7 +110,7 @@ final class ClientResults {
   }
 
   /** Returns the failures, which include unanswered requests if the service responds to none. */
-  FailureRate failures(RequestCounts counts) {
+  public FailureRate failures(RequestCounts counts) {
     return hasStopped ? counts.withUnanswered() : counts.forClients();
   }
 
@@ -135,6 +135,11 @@ final class ClientResults {
   /** Returns whether the service has had requests in the last minutes. */
   boolean isObserved(long now) {
     return !history.between(now - MEMORY_NANOS, now).equals(RequestCounts.NONE);
+  }
+
+  /** Returns whether most of the recent requests fail. */
+  public boolean isFailing() {
+    return !failing.isEmpty();
   }
 
   boolean hasVerdict() {

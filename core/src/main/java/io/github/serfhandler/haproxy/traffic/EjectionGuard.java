@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
  * <p>After an ejection is undone, the whole service backs off, because the next weakest instance
  * would have the same effect. Broken instances have a back-off of their own. The service also backs
  * off, without an attempt, if half of the peers have queues already.
+ *
+ * <p>An instance is broken if it fails 90 % of its requests. A wait of 0.5 s at half of the peers
+ * prevents an ejection, and one of 3.5 s undoes it. While the peers fail a tenth of their requests
+ * or begin to queue them, the ejected instance is retried every 5 s. A back-off ends early if the
+ * load falls well below what the peers have served.
  */
 final class EjectionGuard {
   /** The lengths of the windows in seconds. Harm must show in both halves of a window. */
@@ -97,7 +102,7 @@ final class EjectionGuard {
 
   /** Returns the evidence that some instances cannot serve their requests, if there is any. */
   Optional<String> strain(List<InstanceTraffic> some, long now) {
-    FailureRate rate = Baseline.sum(some, now - LOAD_WINDOW * SECOND, now).completed();
+    FailureRate rate = InstanceTraffic.sum(some, now - LOAD_WINDOW * SECOND, now).completed();
     if (rate.failed() >= MIN_REQUESTS && rate.share() >= STRAINED_SHARE) {
       return Optional.of(rate + " fail");
     }

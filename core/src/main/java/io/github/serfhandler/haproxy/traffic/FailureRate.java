@@ -22,7 +22,7 @@ public record FailureRate(long failed, long total) {
     return total == 0;
   }
 
-  long succeeded() {
+  public long succeeded() {
     return total - failed;
   }
 
@@ -39,7 +39,7 @@ public record FailureRate(long failed, long total) {
     return isAbove(other, MIN_DIFFERENCE, MIN_ODDS_RATIO);
   }
 
-  boolean isAbove(FailureRate other, double difference, double oddsRatio) {
+  public boolean isAbove(FailureRate other, double difference, double oddsRatio) {
     double own = share();
     double theirs = other.share();
     return own - theirs >= difference && own * (1 - theirs) >= oddsRatio * theirs * (1 - own);

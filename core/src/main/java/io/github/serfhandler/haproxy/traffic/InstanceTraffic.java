@@ -15,8 +15,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An ejected instance produces no errors, so only a trial can clear it: after a delay, it gets
  * requests again. If they fail, the next delay is longer.
+ *
+ * <p>The first trial begins after 10 s, the second after another 30 s, and later ones every minute.
+ * A trial that gets too few requests for a decision within a minute clears the instance. So does a
+ * restart that a check notices.
  */
-final class InstanceTraffic {
+public final class InstanceTraffic {
   private static final List<Long> RETRY_DELAYS = List.of(10 * SECOND, 30 * SECOND, 60 * SECOND);
 
   /** The time without a verdict after which the delays start again with the shortest. */
@@ -31,10 +35,10 @@ final class InstanceTraffic {
 
   private record Period(long begin, long end) {}
 
-  final RequestHistory history = new RequestHistory();
+  public final RequestHistory history = new RequestHistory();
   Instance instance;
 
-  /** The {@link TrafficQuery#alias} of the node; null until a rolling update needs it. */
+  /** The {@link Aliases#of} of the node; null until a rolling update needs it. */
   private @Nullable String alias;
 
   /** Whether the load balancer would use the instance if it were not an outlier. */
@@ -46,7 +50,7 @@ final class InstanceTraffic {
   boolean isEjected;
 
   /** Whether a rolling update wants sticky clients to go elsewhere for the time of one sample. */
-  boolean isBypassWanted;
+  private boolean isBypassWanted;
 
   boolean isBypassed;
 
@@ -94,6 +98,44 @@ final class InstanceTraffic {
     quietSince = now;
   }
 
+  /** Returns the requests to several instances in a period. */
+  public static RequestCounts sum(List<InstanceTraffic> instances, long begin, long end) {
+    RequestCounts sum = RequestCounts.NONE;
+    for (InstanceTraffic one : instances) {
+      sum = sum.plus(one.history.between(begin, end));
+    }
+    return sum;
+  }
+
+  public Instance instance() {
+    return instance;
+  }
+
+  public boolean isUsable() {
+    return isUsable;
+  }
+
+  public boolean isHanging() {
+    return isHanging;
+  }
+
+  public @Nullable Evidence evidence() {
+    return evidence;
+  }
+
+  public boolean wasUnanswered() {
+    return wasUnanswered;
+  }
+
+  public long lastVerdictAt() {
+    return lastVerdictAt;
+  }
+
+  /** Sends sticky clients elsewhere for the time of one sample. */
+  public void requestBypass() {
+    isBypassWanted = true;
+  }
+
   void record(Sample sample, long now) {
     isBypassed = isBypassWanted;
     isBypassWanted = false;
@@ -118,8 +160,8 @@ final class InstanceTraffic {
         counts.plus(new RequestCounts(0, 0, 0, 0, 0, 0, waiting * millis + skippedMillis)), now);
   }
 
-  String alias() {
-    alias = alias == null ? TrafficQuery.alias(instance.node()) : alias;
+  public String alias() {
+    alias = alias == null ? Aliases.of(instance.node()) : alias;
     return alias;
   }
 
@@ -140,7 +182,7 @@ final class InstanceTraffic {
   }
 
   /** Forgets the requests and verdicts since a change that has been rolled back. */
-  void forgetSince(long time) {
+  public void forgetSince(long time) {
     history.discardAfter(time);
     interrupted = null;
     if (isOutlier() && firstVerdictAt - time >= 0) {
@@ -191,22 +233,22 @@ final class InstanceTraffic {
     return history.between(now - 1, now);
   }
 
-  RequestCounts last(int seconds, long now) {
+  public RequestCounts last(int seconds, long now) {
     return history.last(seconds, admittedAt, now);
   }
 
-  boolean isOutlier() {
+  public boolean isOutlier() {
     return evidence != null;
   }
 
   /** Returns whether the instance was an outlier at that time, even if it has restarted since. */
-  boolean wasOutlierAt(long time) {
+  public boolean wasOutlierAt(long time) {
     return (isOutlier() && firstVerdictAt - time < 0)
         || (interrupted != null && interrupted.begin - time < 0 && interrupted.end - time >= 0);
   }
 
   /** Returns whether the instance is an outlier that should get no requests now. */
-  boolean awaitsTrial() {
+  public boolean awaitsTrial() {
     return isOutlier() && !isOnTrial;
   }
 
@@ -240,19 +282,8 @@ final class InstanceTraffic {
     verdicts = Math.min(verdicts + 1, RETRY_DELAYS.size() - 1);
   }
 
-  /**
-   * Retries an outlier soon after an update, and ends the verdicts that a rollback makes obsolete.
-   */
-  void follow(RequestQuery.UpdatedNode node, long now) {
-    if (node.phase() == RequestQuery.Phase.ROLLED_BACK) {
-      forgetSince(node.stagedAt(now));
-    } else if (node.isWarm() && node.warmAt(now) - lastVerdictAt > 0) {
-      retrySoon();
-    }
-  }
-
   /** Brings the next trial forward. */
-  void retrySoon() {
+  public void retrySoon() {
     retryAt = lastVerdictAt + MIN_TRIAL_NANOS;
   }
 

@@ -20,11 +20,11 @@ import java.util.stream.IntStream;
  *       their requests, but are enough if the peers have failed none of their last 120.
  * </ul>
  */
-final class OutlierDetector {
+public final class OutlierDetector {
   /** The lengths of the windows in seconds, each a multiple of three. */
   static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60);
 
-  static final int LONGEST_WINDOW = 60;
+  public static final int LONGEST_WINDOW = 60;
 
   /** Chance reaches this evidence less than once in 500 million comparisons. */
   private static final double CERTAIN = 20;
@@ -60,7 +60,7 @@ final class OutlierDetector {
   }
 
   /** The counts that show an instance to be an outlier, and the length of their window. */
-  record Evidence(FailureRate own, FailureRate peers, int seconds) {}
+  public record Evidence(FailureRate own, FailureRate peers, int seconds) {}
 
   private OutlierDetector() {}
 

@@ -27,7 +27,7 @@ public record RequestCounts(
     this(succeeded, errors, redispatched, unanswered, 0, 0, 0);
   }
 
-  RequestCounts plus(RequestCounts other) {
+  public RequestCounts plus(RequestCounts other) {
     return new RequestCounts(
         succeeded + other.succeeded,
         errors + other.errors,
@@ -38,7 +38,7 @@ public record RequestCounts(
         waitMillis + other.waitMillis);
   }
 
-  RequestCounts minus(RequestCounts other) {
+  public RequestCounts minus(RequestCounts other) {
     return new RequestCounts(
         succeeded - other.succeeded,
         errors - other.errors,
@@ -50,17 +50,17 @@ public record RequestCounts(
   }
 
   /** Returns the failures as clients saw them. */
-  FailureRate forClients() {
+  public FailureRate forClients() {
     return new FailureRate(errors, succeeded + errors);
   }
 
   /** Returns the instance's failures among the requests that have ended. */
-  FailureRate completed() {
+  public FailureRate completed() {
     return forClients().plus(new FailureRate(redispatched, redispatched));
   }
 
   /** Like {@link #completed}, but the unanswered requests count as failures too. */
-  FailureRate withUnanswered() {
+  public FailureRate withUnanswered() {
     return completed().plus(new FailureRate(unanswered, unanswered));
   }
 }

@@ -7,8 +7,8 @@ import java.util.List;
  * The requests to one instance, by the second for a minute, and more coarsely for five minutes. An
  * idle instance adds no entries. Not thread-safe.
  */
-final class RequestHistory {
-  static final long SECOND = 1_000_000_000L;
+public final class RequestHistory {
+  public static final long SECOND = 1_000_000_000L;
 
   private static final long FINE_NANOS = 62 * SECOND;
   private static final long FINE_STEP = SECOND;
@@ -43,7 +43,7 @@ final class RequestHistory {
   }
 
   /** Shortens a window that reaches the coarse entries, so that it includes no earlier request. */
-  static long within(long nanos) {
+  public static long within(long nanos) {
     return Math.min(nanos, Math.max(FINE_NANOS, nanos - COARSE_STEP));
   }
 
@@ -52,7 +52,7 @@ final class RequestHistory {
   }
 
   /** Returns the requests that were added after {@code begin}, up to and including {@code end}. */
-  RequestCounts between(long begin, long end) {
+  public RequestCounts between(long begin, long end) {
     return until(end).minus(until(begin));
   }
 

@@ -10,6 +10,8 @@ package io.github.serfhandler.haproxy.traffic;
  *     its service had requests
  */
 public record Sample(RequestCounts ended, long started, long open, int skipped) {
+  public static final Sample NONE = new Sample(RequestCounts.NONE, 0, 0);
+
   public Sample(RequestCounts ended, long started, long open) {
     this(ended, started, open, 0);
   }

@@ -6,7 +6,6 @@ import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Observation;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.MetricSink;
@@ -16,16 +15,16 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +36,15 @@ import org.jspecify.annotations.Nullable;
  * an ejection that makes more requests fail.
  *
  * <p>{@link ClientResults} judges the service as a whole.
+ *
+ * <p>Clients with a cookie do not return, so their outlier is ejected only if it fails 90 % of at
+ * least 20 requests, and serves less than half as many as its peers. An instance with a queue of 10
+ * s and 20 requests, and twice as many waiting requests as its peers, is only reported.
+ *
+ * <p>An overloaded or failing instance does not count for its zone during a {@link HoldDown}, which
+ * restarts while the instance fails more than a third of its requests. After a zone failover, an
+ * overload is reported if the other zones fail a tenth of the requests of 15 s, and at least ten,
+ * or if half of their instances have queues of 3.5 s.
  */
 public final class ServiceTraffic {
   private static final int MIN_FAILING_REQUESTS = 20;
@@ -95,9 +103,7 @@ public final class ServiceTraffic {
           one.record(sample, now);
         });
     RequestCounts sent =
-        select(one -> one.isUsable).stream()
-            .map(one -> one.latest(now))
-            .reduce(departed, RequestCounts::plus);
+        departed.plus(InstanceTraffic.sum(select(one -> one.isUsable), now - 1, now));
     departed = RequestCounts.NONE;
     clients.record(sent, unserved, /* hasInstance= */ !samples.isEmpty(), now);
     instances.values().removeIf(one -> now - one.seenAt > ABSENT_NANOS);
@@ -152,9 +158,18 @@ public final class ServiceTraffic {
   }
 
   private List<InstanceTraffic> select(Predicate<InstanceTraffic> filter) {
-    List<InstanceTraffic> selected = new ArrayList<>(instances.values());
-    selected.removeIf(filter.negate());
+    List<InstanceTraffic> selected = new ArrayList<>(0);
+    for (InstanceTraffic one : instances.values()) {
+      if (filter.test(one)) {
+        selected.add(one);
+      }
+    }
     return selected;
+  }
+
+  private List<Instance> instances(Predicate<InstanceTraffic> filter) {
+    List<InstanceTraffic> selected = select(filter);
+    return selected.isEmpty() ? List.of() : selected.stream().map(one -> one.instance).toList();
   }
 
   private void findOutliers(long now) {
@@ -181,7 +196,15 @@ public final class ServiceTraffic {
   /** Each window is summed only once, so that the cost is linear in the number of instances. */
   private static Observation sum(
       List<InstanceTraffic> all, Function<InstanceTraffic, Observation> observer) {
-    List<Observation> parts = all.stream().map(observer).toList();
+    List<Observation> parts = new ArrayList<>(all.size());
+    long waiting = 0;
+    long weight = 0;
+    for (InstanceTraffic one : all) {
+      Observation part = observer.apply(one);
+      parts.add(part);
+      waiting += part.waiting();
+      weight += part.weight();
+    }
     Map<Integer, RequestCounts> windows = new HashMap<>();
     Function<Integer, RequestCounts> sum =
         seconds -> {
@@ -191,10 +214,7 @@ public final class ServiceTraffic {
           }
           return counts;
         };
-    return new Observation(
-        seconds -> windows.computeIfAbsent(seconds, sum),
-        parts.stream().mapToLong(Observation::waiting).sum(),
-        parts.stream().mapToLong(Observation::weight).sum());
+    return new Observation(seconds -> windows.computeIfAbsent(seconds, sum), waiting, weight);
   }
 
   /** Ejects the worst outliers. One that is on trial keeps its place. */
@@ -333,9 +353,7 @@ public final class ServiceTraffic {
 
   /** Returns the instances that must get no requests now. */
   public synchronized Set<Instance> ejected() {
-    return select(one -> one.isEjected || one.isBypassed).stream()
-        .map(one -> one.instance)
-        .collect(Collectors.toSet());
+    return new HashSet<>(instances(one -> one.isEjected || one.isBypassed));
   }
 
   /**
@@ -344,9 +362,7 @@ public final class ServiceTraffic {
    * flapping.
    */
   public synchronized List<Instance> impaired(long now) {
-    return select(one -> one.isOutlier() || one.impairment.isActive(now)).stream()
-        .map(one -> one.instance)
-        .toList();
+    return instances(one -> one.isOutlier() || one.impairment.isActive(now));
   }
 
   /** Returns whether a verdict is in force, so that samples are needed even without requests. */
@@ -368,35 +384,19 @@ public final class ServiceTraffic {
         && isObserved(now);
   }
 
-  String service() {
+  public String service() {
     return service;
   }
 
   /** Passes the instances and the clients' results to a reader, while no sample changes them. */
-  synchronized void inspect(BiConsumer<Collection<InstanceTraffic>, ClientResults> reader) {
-    reader.accept(instances.values(), clients);
+  public synchronized <T> T inspect(
+      BiFunction<Collection<InstanceTraffic>, ClientResults, T> reader) {
+    return reader.apply(instances.values(), clients);
   }
 
   /** Returns whether the service has had requests in the last minutes. */
   public synchronized boolean isObserved(long now) {
     return clients.isObserved(now);
-  }
-
-  /** Responds to the coordinator of an earlier release; see {@link RequestQuery}. */
-  public synchronized RequestReport report(RequestQuery query, long now) {
-    for (InstanceTraffic one : instances.values()) {
-      UpdatedNode node = query.nodes().get(one.instance.node());
-      if (node != null) {
-        one.follow(node, now);
-      }
-    }
-    // Unless the service is failing, unanswered requests may be long polls.
-    return RequestReport.of(
-        service,
-        instances.values(),
-        clients.failing.isEmpty() ? RequestCounts::completed : RequestCounts::withUnanswered,
-        query,
-        now);
   }
 
   /**
@@ -431,7 +431,7 @@ public final class ServiceTraffic {
               .at(names(slow))
               .naming(service));
     }
-    return problems.isEmpty() ? clients.warning(service).stream().toList() : problems;
+    return problems.isEmpty() ? clients.warning(service).map(List::of).orElse(List.of()) : problems;
   }
 
   /** Returns whether successful requests show that a problem of an earlier process has ended. */

@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
  * suspicion brings the next run forward, see {@link Pace}. For example, a check with the defaults
  * that fails at 12:00:00 runs again at 12:00:01 and 12:00:02. {@link QuickRuns} adds extra runs,
  * which do not move the regular ones.
+ *
+ * <p>A check that has just become critical runs every 2 s while its failure may be transient,
+ * unless it has timed out. All load balancers together cause at most four runs per interval. After
+ * a switch of an active/standby service, a check repeats every second for up to 10 s.
  */
 public final class CheckSchedule {
   /** The minimum time from the start of a run to the start of one that is brought forward. */

@@ -82,7 +82,10 @@ class ConsumerReportsTest {
   @Test
   void onlyNotesWhatANodeMayNotBeMeantToReach() {
     SortedMap<String, Reason> all = new TreeMap<>(Map.of("db1", Reason.other("no answer")));
-    assertThat(judged(new ConsumerReport("admin1", "", "shop/db", 1, 0, all, true, false)))
+    assertThat(
+            judged(
+                new ConsumerReport(
+                    "admin1", "", "shop/db", 1, 0, all, true, false, /* omitsNodes= */ false)))
         .containsExactly("note admin1");
   }
 
@@ -146,7 +149,8 @@ class ConsumerReportsTest {
   @Test
   void reportsAConnectionThatIsInProgressOrHasJustFailed() {
     ConsumerReport doubt =
-        new ConsumerReport("lb1", "", "shop/web", 3, 3, new TreeMap<>(), false, true);
+        new ConsumerReport(
+            "lb1", "", "shop/web", 3, 3, new TreeMap<>(), false, true, /* omitsNodes= */ false);
     ConsumerReports uses =
         ConsumerReports.parse(
             Map.of(
@@ -185,6 +189,14 @@ class ConsumerReportsTest {
       int instances,
       SortedMap<String, Reason> unreached) {
     return new ConsumerReport(
-        node, program, service, instances, instances - unreached.size(), unreached, false, false);
+        node,
+        program,
+        service,
+        instances,
+        instances - unreached.size(),
+        unreached,
+        false,
+        false,
+        /* omitsNodes= */ false);
   }
 }

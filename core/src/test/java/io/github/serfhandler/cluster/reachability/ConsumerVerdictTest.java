@@ -35,7 +35,15 @@ class ConsumerVerdictTest {
         node,
         List.of(
             new ConsumerReport(
-                node, "", "shop/web", 2, reached, new TreeMap<>(unreached), isGuess, false)));
+                node,
+                "",
+                "shop/web",
+                2,
+                reached,
+                new TreeMap<>(unreached),
+                isGuess,
+                false,
+                /* omitsNodes= */ false)));
     reasons.put(node, reason);
   }
 

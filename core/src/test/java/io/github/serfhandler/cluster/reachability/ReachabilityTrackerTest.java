@@ -254,7 +254,15 @@ public class ReachabilityTrackerTest {
 
   private static ConsumerReport reached(String program, int instances) {
     return new ConsumerReport(
-        "lb1", program, "shop/web", instances, instances, new TreeMap<>(), false, false);
+        "lb1",
+        program,
+        "shop/web",
+        instances,
+        instances,
+        new TreeMap<>(),
+        false,
+        false,
+        /* omitsNodes= */ false);
   }
 
   private void preferZone(Dependency use, int minimum, String instances) {

@@ -303,7 +303,7 @@ class ClusterMonitorTest {
     look(Duration.ZERO, 1);
     look(Duration.ofSeconds(6), 1); // By the second round, the first responses have arrived.
     assertThat(NodeStatus.parse(watch.answer("web2")).version()).isEqualTo("1.0");
-    watch.writeStatus();
+    watch.memory().writeStatus();
     KnownNodes known = file().read(KnownNodes.NONE, KnownNodes::parse);
     assertThat(known.hasHandler("web2")).isTrue();
     assertThat(known.hasHandler("web3")).isTrue();
@@ -311,7 +311,7 @@ class ClusterMonitorTest {
 
   @Test
   void forgetsThatANodeRunsOnlySerfWhenItSendsAMessage() {
-    watch.update(known -> known.withSerfOnly(Map.of("web3", Long.MAX_VALUE)));
+    watch.memory().update(known -> known.withSerfOnly(Map.of("web3", Long.MAX_VALUE)));
     Catalog members = THREE.catalog();
     assertThat(SerfOnlyNodes.of(members, watch.known(), clock.millis())).containsExactly("web3");
     watch.heard("web3", /* isCurrent= */ true);
@@ -387,7 +387,7 @@ class ClusterMonitorTest {
     ObservedTask<KnownNodes> saved =
         new ObservedTask<>(
             () -> {
-              watch.writeStatus();
+              watch.memory().writeStatus();
               return file().read(KnownNodes.NONE, KnownNodes::parse);
             });
     assertThat(saved.get().nodes()).hasSize(2);
@@ -405,7 +405,7 @@ class ClusterMonitorTest {
     ObservedTask<Set<String>> legacy = new ObservedTask<>(watch::withoutRecords);
     watch.heard("web2", /* isCurrent= */ true);
     assertThat(legacy.runs()).isOne();
-    watch.update(known -> known.withReleases(Map.of("web3", Release.WITHOUT_RECORDS)));
+    watch.memory().update(known -> known.withReleases(Map.of("web3", Release.WITHOUT_RECORDS)));
     assertThat(legacy.get()).containsExactly("web3");
   }
 }

@@ -52,16 +52,27 @@ class ClusterStatusTest {
   private void answer(String node, Keys keys, Problem... problems) {
     FailedMembers none = new FailedMembers(List.of(), false);
     answers.put(
-        node, new NodeStatus("1", List.of(problems), 0, none, Map.of("shop", keys), "", List.of()));
+        node,
+        new NodeStatus(
+            "1",
+            List.of(problems),
+            0,
+            none,
+            Map.of("shop", keys),
+            "",
+            List.of(),
+            false,
+            Map.of(),
+            Set.of()));
   }
 
   private ClusterStatus status(String... asked) {
-    return new ClusterStatus(answers, Set.of(asked), Set.of(), Map.of());
+    return new ClusterStatus(answers, Set.of(asked), Set.of(), Map.of(), List.of());
   }
 
   @Test
   void namesNodesThatShouldHaveResponded() {
-    answer("web1", new Keys("a", 1, 0));
+    answer("web1", new Keys("a", 1, 0, false));
     assertThat(status("web2", "web3").problems(snapshot))
         .singleElement()
         .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, "web2", "web3"))
@@ -101,7 +112,7 @@ class ClusterStatusTest {
 
   @Test
   void reportsThatTheAgentOfThisNodeHangs() {
-    answer("web2", new Keys("a", 1, 0));
+    answer("web2", new Keys("a", 1, 0, false));
     assertThat(status("web1", "web2").problems(snapshot))
         .singleElement()
         .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, "web1"))
@@ -112,11 +123,11 @@ class ClusterStatusTest {
 
   @Test
   void looksAtItsOwnNetworkFirstIfNobodyCanBeReached() {
-    answer("web1", new Keys("a", 1, 0));
+    answer("web1", new Keys("a", 1, 0, false));
     Set<String> others = Set.of("web1", "web2", "web3");
     ClusterStatus status =
         new ClusterStatus(
-            answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.CLOSED));
+            answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.CLOSED), List.of());
     assertThat(status.problems(snapshot))
         .singleElement()
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
@@ -125,7 +136,7 @@ class ClusterStatusTest {
         .startsWith("Serf reports the other nodes as alive, but this node cannot connect");
     status =
         new ClusterStatus(
-            answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.OPEN));
+            answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.OPEN), List.of());
     assertThat(status.problems(snapshot))
         .satisfiesExactly(
             one ->
@@ -138,12 +149,21 @@ class ClusterStatusTest {
 
   @Test
   void reportsTheProblemsOfOtherNodes() {
-    answer("web1", new Keys("a", 1, 0), FILE);
-    answer("web2", new Keys("a", 1, 0), FILE);
+    answer("web1", new Keys("a", 1, 0, false), FILE);
+    answer("web2", new Keys("a", 1, 0, false), FILE);
     assertThat(status().problems(snapshot)).containsExactly(FILE.on(List.of("web2")));
     NodeStatus many =
         new NodeStatus(
-            "1", List.of(), 3, new FailedMembers(List.of(), false), Map.of(), "", List.of());
+            "1",
+            List.of(),
+            3,
+            new FailedMembers(List.of(), false),
+            Map.of(),
+            "",
+            List.of(),
+            false,
+            Map.of(),
+            Set.of());
     answers.put("web2", many);
     assertThat(status().problems(snapshot))
         .singleElement()
@@ -155,14 +175,14 @@ class ClusterStatusTest {
 
   @Test
   void findsKeysThatDifferOnceTheyHadTimeToSpread() {
-    answer("web1", new Keys("new", 8, 1)); // web1 has just published a change.
-    answer("web2", new Keys("old", 7, 0));
-    answer("web3", new Keys("old", 7, 0));
+    answer("web1", new Keys("new", 8, 1, false)); // web1 has just published a change.
+    answer("web2", new Keys("old", 7, 0, false));
+    answer("web3", new Keys("old", 7, 0, false));
     assertThat(status().incomplete()).isEmpty();
-    answer("web1", new Keys("new", 8, 0));
+    answer("web1", new Keys("new", 8, 0, false));
     assertThat(status().incomplete()).containsExactly("web2", "web3");
-    answer("web1", new Keys("new", 5000, 10)); // Changes are being published continuously.
-    answer("web2", new Keys("newer", 5001, 11));
+    answer("web1", new Keys("new", 5000, 10, false)); // Changes are being published continuously.
+    answer("web2", new Keys("newer", 5001, 11, false));
     assertThat(status().problems(snapshot))
         .singleElement()
         .returns(CONFIG_DIVERGED, Problem::code)
@@ -178,11 +198,11 @@ class ClusterStatusTest {
 
   @Test
   void takesTheMajorityForRightIfAllAreEquallyNew() {
-    answer("web1", new Keys("b", 7, 0));
-    answer("web2", new Keys("a", 7, 0));
-    answer("web3", new Keys("b", 7, 0));
+    answer("web1", new Keys("b", 7, 0, false));
+    answer("web2", new Keys("a", 7, 0, false));
+    answer("web3", new Keys("b", 7, 0, false));
     assertThat(status().incomplete()).containsExactly("web2");
-    answer("web3", new Keys("b", 7, 1));
+    answer("web3", new Keys("b", 7, 1, false));
     assertThat(status().incomplete()).isEmpty();
   }
 
@@ -191,7 +211,8 @@ class ClusterStatusTest {
     answers.put("web1", failed(List.of("web5", "web6"), false));
     answers.put("web2", failed(List.of("web5"), false));
     answers.put("web3", failed(List.of("web5"), true));
-    ClusterStatus status = new ClusterStatus(answers, Set.of(), Set.of("web5", "web6"), Map.of());
+    ClusterStatus status =
+        new ClusterStatus(answers, Set.of(), Set.of("web5", "web6"), Map.of(), List.of());
     assertThat(status.isFailedForOthers("web1")).isEqualTo(Map.of("web5", true, "web6", false));
   }
 
@@ -246,7 +267,10 @@ class ClusterStatusTest {
                         none,
                         Map.of(),
                         node.equals("web3") ? "b" : "a",
-                        List.of())));
+                        List.of(),
+                        false,
+                        Map.of(),
+                        Set.of())));
     assertThat(status().problems(snapshot))
         .singleElement()
         .returns(FLEET_MISMATCH, Problem::code)
@@ -269,16 +293,26 @@ class ClusterStatusTest {
 
   private static NodeStatus heard(RolloutProgress rollout) {
     FailedMembers none = new FailedMembers(List.of(), false);
-    return new NodeStatus("1", List.of(), 0, none, Map.of(), "", List.of(rollout));
+    return new NodeStatus(
+        "1", List.of(), 0, none, Map.of(), "", List.of(rollout), false, Map.of(), Set.of());
   }
 
   private static NodeStatus failed(List<String> names, boolean more) {
     return new NodeStatus(
-        "1", List.of(), 0, new FailedMembers(names, more), Map.of(), "", List.of());
+        "1",
+        List.of(),
+        0,
+        new FailedMembers(names, more),
+        Map.of(),
+        "",
+        List.of(),
+        false,
+        Map.of(),
+        Set.of());
   }
 
   private void answerWithFailOpen(String node, boolean isOn) {
-    answer(node, new Keys("a", 1, 0));
+    answer(node, new Keys("a", 1, 0, false));
     answers.computeIfPresent(
         node,
         (name, one) ->

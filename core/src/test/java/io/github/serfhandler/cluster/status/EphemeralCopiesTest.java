@@ -18,7 +18,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class EphemeralCopiesTest {
-  private static final Keys KEYS = new Keys("a", 3, 0);
+  private static final Keys KEYS = new Keys("a", 3, 0, false);
 
   private final Map<String, NodeStatus> answers =
       new HashMap<>(Map.of("worker", status("jobs", KEYS)));
@@ -26,13 +26,24 @@ class EphemeralCopiesTest {
   private static NodeStatus status(String product, Keys keys) {
     FailedMembers none = new FailedMembers(List.of(), false);
     return NodeStatus.parse(
-        new NodeStatus("1", List.of(), 0, none, Map.of(product, keys), "", List.of()).payload());
+        new NodeStatus(
+                "1",
+                List.of(),
+                0,
+                none,
+                Map.of(product, keys),
+                "",
+                List.of(),
+                false,
+                Map.of(),
+                Set.of())
+            .payload());
   }
 
   private List<Problem> problems(String productOfLb, MemberStatus statusOfLb) {
     InetAddress address = InetAddress.getLoopbackAddress();
     return EphemeralCopies.problems(
-        new ClusterStatus(answers, Set.of(), Set.of(), Map.of()),
+        new ClusterStatus(answers, Set.of(), Set.of(), Map.of(), List.of()),
         Catalog.of(
             List.of(
                 new Member("worker", address, 1, Map.of("ephemeral", "true"), MemberStatus.ALIVE),
@@ -55,7 +66,7 @@ class EphemeralCopiesTest {
 
   @Test
   void ignoresAProductWithoutKeysOrWithOnlyTombstones() {
-    for (Keys none : List.of(new Keys("a", 0, 0), new Keys("a", 2, 0, true))) {
+    for (Keys none : List.of(new Keys("a", 0, 0, true), new Keys("a", 2, 0, true))) {
       answers.put("worker", status("jobs", none));
       assertThat(problems(status("shop", KEYS))).isEmpty();
     }

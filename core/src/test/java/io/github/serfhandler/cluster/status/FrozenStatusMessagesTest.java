@@ -174,7 +174,8 @@ class FrozenStatusMessagesTest {
                 new TreeMap<>(
                     Map.of("m2", Reason.of(Code.BAD_RESPONSE, "", "with the status 404"))),
                 false,
-                false));
+                false,
+                /* omitsNodes= */ false));
   }
 
   @ParameterizedTest

@@ -64,7 +64,7 @@ class NodeStatusTest {
             List.of(),
             Catalog.EMPTY,
             KnownNodes.NONE,
-            Map.of("shop", new Keys("a1b2c3d4", 7, 0)),
+            Map.of("shop", new Keys("a1b2c3d4", 7, 0, false)),
             "",
             List.of());
     assertThat(status.payload()).hasSizeLessThan(80);
@@ -77,7 +77,7 @@ class NodeStatusTest {
     Map<String, Keys> keys = new TreeMap<>();
     for (int i = 0; i < 100; i++) {
       failed.add(member("node" + i, MemberStatus.FAILED));
-      keys.put("product" + i, new Keys("a1b2c3d4", 1L << 40, 9999));
+      keys.put("product" + i, new Keys("a1b2c3d4", 1L << 40, 9999, false));
     }
     Key key = new Key("p".repeat(50), "k".repeat(50));
     List<RolloutProgress> rollouts =
@@ -104,7 +104,7 @@ class NodeStatusTest {
   void keepsAsMuchOfAReasonAsHasRoom() {
     Map<String, Keys> keys = new TreeMap<>();
     for (int i = 0; i < 100; i++) {
-      keys.put("product" + i, new Keys("a1b2c3d4", 1L << 40, 9999));
+      keys.put("product" + i, new Keys("a1b2c3d4", 1L << 40, 9999, false));
     }
     String reason =
         "line 12: unknown keyword 'foo' in 'global' section " + "of the file ".repeat(20);

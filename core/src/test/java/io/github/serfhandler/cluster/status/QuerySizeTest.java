@@ -140,7 +140,7 @@ class QuerySizeTest {
 
   private void status() {
     Map<String, NodeStatus.Keys> keys = new HashMap<>();
-    NAMES.forEach(one -> keys.put(one, new NodeStatus.Keys("a1b2c3d4", NUMBER, 999)));
+    NAMES.forEach(one -> keys.put(one, new NodeStatus.Keys("a1b2c3d4", NUMBER, 999, false)));
     RolloutProgress rollout =
         new RolloutProgress(Key.parse(SERVICE), NUMBER, 1000, 1000, NAME, false)
             .at(
@@ -163,7 +163,7 @@ class QuerySizeTest {
     assertThat(status.flags())
         .containsOnly(NodeStatus.Flag.KEYS_OMITTED, NodeStatus.Flag.ROLLOUTS_OMITTED);
     assertThat(
-            new ClusterStatus(Map.of(NAME, status), Set.of(), Set.of(), Map.of())
+            new ClusterStatus(Map.of(NAME, status), Set.of(), Set.of(), Map.of(), List.of())
                 .problems(snapshot()))
         .extracting(Problem::code)
         .containsOnly(ProblemCode.MORE_PROBLEMS, ProblemCode.STATUS_INCOMPLETE);
@@ -174,9 +174,14 @@ class QuerySizeTest {
     Map<String, NodeStatus> answers = new HashMap<>();
     for (int i = 0; i < 3; i++) {
       FailedMembers failed = new FailedMembers(List.of(NAMES.get(10 + i)), true);
-      answers.put(NAMES.get(i), new NodeStatus("1", List.of(), 0, failed, Map.of(), "", List.of()));
+      answers.put(
+          NAMES.get(i),
+          new NodeStatus(
+              "1", List.of(), 0, failed, Map.of(), "", List.of(), false, Map.of(), Set.of()));
     }
-    assertThat(new ClusterStatus(answers, Set.of(), Set.of(), Map.of()).problems(snapshot()))
+    assertThat(
+            new ClusterStatus(answers, Set.of(), Set.of(), Map.of(), List.of())
+                .problems(snapshot()))
         .isNotEmpty()
         .extracting(Problem::reason)
         .allMatch(reason -> reason.contains("truncated") && !reason.contains("only"));
@@ -281,7 +286,10 @@ class QuerySizeTest {
     List<ConsumerReport> own =
         SERVICES.stream()
             .limit(20)
-            .map(one -> new ConsumerReport(NAME, "", one, 1000, 1, unreached, false, false))
+            .map(
+                one ->
+                    new ConsumerReport(
+                        NAME, "", one, 1000, 1, unreached, false, false, /* omitsNodes= */ false))
             .toList();
     ConsumerReports found =
         received(Queries.DEPENDENCIES, ConsumerReports.answer(own, query.first(), false));
@@ -292,7 +300,15 @@ class QuerySizeTest {
     // The other consumer reaches all nodes that the report names, but no consumer reaches the last.
     ConsumerReport other =
         new ConsumerReport(
-            "other", "", SERVICE, 1000, 999, unreached.tailMap(NAMES.get(999)), false, false);
+            "other",
+            "",
+            SERVICE,
+            1000,
+            999,
+            unreached.tailMap(NAMES.get(999)),
+            false,
+            false,
+            /* omitsNodes= */ false);
     assertThat(found.of(SERVICE).get(0).problem(List.of(other)).isNote()).isFalse();
   }
 

@@ -264,7 +264,7 @@ class SuspectChangesTest {
         NodeStatus.of("1", problems, catalog, KnownNodes.NONE, Map.of(), "", List.of())
             .withFlag(NodeStatus.Flag.HAS_CHANGES, hasChanges);
     assertThat(
-            new ClusterStatus(Map.of("web1", status), Set.of(), Set.of(), Map.of())
+            new ClusterStatus(Map.of("web1", status), Set.of(), Set.of(), Map.of(), List.of())
                 .suspectQueries(catalog))
         .hasSize(queries);
   }

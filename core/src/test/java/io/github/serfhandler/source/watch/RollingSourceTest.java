@@ -16,6 +16,7 @@ import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.BatchResponse;
 import io.github.serfhandler.rollout.BatchResponse.State;
 import io.github.serfhandler.rollout.Rollout;
@@ -214,7 +215,12 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       rejected = Set.of("a", "b");
       RolloutCoordinator.Options options =
           new RolloutCoordinator.Options(
-              Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty());
+              Rollout.SOAK,
+              Rollout.TIMEOUT,
+              Publisher.Limits.DEFAULT,
+              Optional.empty(),
+              List.of(),
+              AcceptedEffects.NONE);
       RolloutQueue queue = new RolloutQueue(this, options, Duration.ofSeconds(1), node.replica);
       List<Update> ended = new ArrayList<>();
       RolloutQueue.Owner owner =
@@ -244,7 +250,9 @@ class RollingSourceTest implements RolloutCoordinator.Host {
 
   @Test
   void triesAValueThatFailedOnlyIfItChanges() throws Exception {
-    answer = new BatchResponse(State.RETURNED, true, 0, 5, "shop/web is critical", true, false);
+    answer =
+        new BatchResponse(
+            State.RETURNED, true, 0, 5, "shop/web is critical", true, false, Optional.empty());
     store.put("shop/db", "{\"a\":1}");
     try (WatchingNode node = node(DeletePolicy.OFF)) {
       node.receive("shop/db", 1, "{\"a\":0}");
@@ -275,7 +283,9 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void remembersAFailureAfterARestartAndOnOtherNodes(boolean isOtherNode) throws Exception {
-    answer = new BatchResponse(State.RETURNED, true, 0, 5, "shop/web is critical", true, false);
+    answer =
+        new BatchResponse(
+            State.RETURNED, true, 0, 5, "shop/web is critical", true, false, Optional.empty());
     store.put("shop/db", "{\"a\":1}");
     try (WatchingNode node = node(DeletePolicy.OFF)) {
       node.receive("shop/db", 1, "{\"a\":0}");
@@ -328,7 +338,9 @@ class RollingSourceTest implements RolloutCoordinator.Host {
 
   @Test
   void noticesThatSomebodyHasPublishedTheValueByHand() throws Exception {
-    answer = new BatchResponse(State.RETURNED, true, 0, 5, "shop/web is critical", true, false);
+    answer =
+        new BatchResponse(
+            State.RETURNED, true, 0, 5, "shop/web is critical", true, false, Optional.empty());
     store.put("shop/db", "{\"a\":1}");
     try (WatchingNode node = node(DeletePolicy.OFF)) {
       node.receive("shop/db", 1, "{\"a\":0}");

@@ -15,6 +15,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutQueue;
@@ -116,7 +117,12 @@ final class WatchingNode implements AutoCloseable {
                 new RolloutQueue(
                     leader,
                     new RolloutCoordinator.Options(
-                        Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, key),
+                        Rollout.SOAK,
+                        Rollout.TIMEOUT,
+                        Publisher.Limits.DEFAULT,
+                        key,
+                        List.of(),
+                        AcceptedEffects.NONE),
                     Duration.ofSeconds(1),
                     replica));
     WorkerThread worker = new WorkerThread();

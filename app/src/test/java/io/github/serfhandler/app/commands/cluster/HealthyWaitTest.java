@@ -22,7 +22,16 @@ class HealthyWaitTest {
 
   private static ClusterReport report(boolean isInDoubt, String... pending) {
     ConsumerReport use =
-        new ConsumerReport("lb1", "", "shop/web", 3, 3, new TreeMap<>(), false, isInDoubt);
+        new ConsumerReport(
+            "lb1",
+            "",
+            "shop/web",
+            3,
+            3,
+            new TreeMap<>(),
+            false,
+            isInDoubt,
+            /* omitsNodes= */ false);
     ConsumerReports uses =
         new ConsumerReports(Map.of("lb1", List.of(use)), Set.of(), Set.of(pending));
     return new ClusterReport(List.of(), 4, 1, 4, List.of(), uses);

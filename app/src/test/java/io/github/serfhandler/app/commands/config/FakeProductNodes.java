@@ -221,7 +221,18 @@ public final class FakeProductNodes implements AutoCloseable {
     return answer(
         NodeStatus.QUERY,
         node,
-        new NodeStatus("1.0", List.of(), 0, none, Map.of(), "", List.of(rollouts)).payload());
+        new NodeStatus(
+                "1.0",
+                List.of(),
+                0,
+                none,
+                Map.of(),
+                "",
+                List.of(rollouts),
+                false,
+                Map.of(),
+                Set.of())
+            .payload());
   }
 
   FakeProductNodes products(String node, ConfigStatus.ProductStatus... status) {

@@ -1,8 +1,12 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
-import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
+import io.github.serfhandler.haproxy.traffic.Aliases;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
+import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.rollout.RequestQuery.Phase;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -87,26 +91,27 @@ public final class UpdateWatches {
     List<RequestReport> reports = new ArrayList<>();
     List<String> idle = new ArrayList<>();
     for (ServiceTraffic service : services) {
-      service.inspect(
-          (instances, clients) -> {
-            boolean isOwn = isOfProduct(service, query);
-            if (!isOwn
-                && instances.stream().noneMatch(one -> watch.nodes.containsKey(one.alias()))) {
-              return;
-            }
-            BatchComparison comparison =
-                new BatchComparison(service, instances, clients, watch, query, now);
-            comparison.shareClients(!query.control().isEmpty());
-            comparison.report().ifPresent(reports::add);
-            if (comparison.isBatchIdle()) {
-              // Only the coordinator knows whether the batch runs an instance that was never used.
-              idle.add(
-                  comparison.hasBatch() ? 0 : idle.size(), TrafficQuery.alias(service.service()));
-            }
-            comparison.regressions().stream()
-                .filter(one -> isOwn || !one.isServiceWide())
-                .forEach(regressions::add);
-          });
+      regressions.addAll(
+          service.inspect(
+              (instances, clients) -> {
+                boolean isOwn = isOfProduct(service, query);
+                if (!isOwn
+                    && instances.stream().noneMatch(one -> watch.nodes.containsKey(one.alias()))) {
+                  return List.<Regression>of();
+                }
+                BatchComparison comparison =
+                    new BatchComparison(service, instances, clients, watch, query, now);
+                comparison.shareClients(!query.control().isEmpty());
+                comparison.report().ifPresent(reports::add);
+                if (comparison.isBatchIdle()) {
+                  // Only the coordinator knows whether the batch runs an instance that was never
+                  // used.
+                  idle.add(comparison.hasBatch() ? 0 : idle.size(), Aliases.of(service.service()));
+                }
+                return comparison.regressions().stream()
+                    .filter(one -> isOwn || !one.isServiceWide())
+                    .toList();
+              }));
     }
     if (query.times().phase() == Phase.ROLLED_BACK) {
       watches.remove(query.update());
@@ -124,10 +129,8 @@ public final class UpdateWatches {
       TrafficQuery query, List<ServiceTraffic> services, long now) {
     List<List<String>> byService = new ArrayList<>();
     for (ServiceTraffic service : services) {
-      service.inspect(
-          (instances, clients) ->
-              byService.add(
-                  isOfProduct(service, query) ? 0 : byService.size(), busyNodes(instances, now)));
+      List<String> busy = service.inspect((instances, clients) -> busyNodes(instances, now));
+      byService.add(isOfProduct(service, query) ? 0 : byService.size(), busy);
     }
     return IntStream.range(0, TrafficReport.MAX_CANARIES)
         .boxed()
@@ -142,7 +145,7 @@ public final class UpdateWatches {
   private static List<String> busyNodes(Collection<InstanceTraffic> instances, long now) {
     Map<String, Long> served = new TreeMap<>();
     for (InstanceTraffic one : instances) {
-      if (one.isUsable && !one.isOutlier()) {
+      if (one.isUsable() && !one.isOutlier()) {
         served.merge(
             one.alias(), one.history.between(now - 60 * SECOND, now).succeeded(), Long::sum);
       }

@@ -1,18 +1,17 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.haproxy.traffic.Aliases;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
-import io.github.serfhandler.util.Sha256;
+import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.IntStream;
 
 /**
  * A Serf query that tells load balancers about a batch of a rolling update, and asks for a {@link
@@ -26,7 +25,7 @@ import java.util.stream.IntStream;
  * @param batch the number of the batch; 0 before the first, to ask for possible canaries
  * @param times the times of the batch as a whole
  * @param offset the number of updated nodes that precede {@code nodes}
- * @param nodes the {@linkplain #alias aliases} of up to {@link #MAX_NODES} nodes of the batch
+ * @param nodes the {@linkplain Aliases aliases} of up to {@link #MAX_NODES} nodes of the batch
  * @param control the alias of an updated node that has rolled back for comparison; may be empty
  */
 public record TrafficQuery(
@@ -40,7 +39,7 @@ public record TrafficQuery(
     AcceptedEffects accepted,
     String control) {
   /** The name of the query. */
-  public static final String NAME = "service_traffic";
+  public static final String NAME = Queries.TRAFFIC.name();
 
   /** The number of nodes that fit into one query. */
   public static final int MAX_NODES = 32;
@@ -48,26 +47,10 @@ public record TrafficQuery(
   /** The time after a batch has become healthy in which its requests cannot fail the update. */
   public static final Duration WARM_UP = Duration.ofSeconds(5);
 
-  private static final int ALIAS_LENGTH = 7;
   private static final int MAX_NUMBER = 100_000;
 
   public TrafficQuery {
     nodes = List.copyOf(nodes);
-  }
-
-  /** Returns a short hash of a name. Two of 1,000 names collide in one of nine million clusters. */
-  public static String alias(String name) {
-    return Base64.getUrlEncoder()
-        .encodeToString(Sha256.of(name.getBytes(UTF_8)))
-        .substring(0, ALIAS_LENGTH);
-  }
-
-  /** Splits concatenated aliases. */
-  static List<String> aliases(JsonValue json) {
-    String text = json.asText();
-    return IntStream.range(0, text.length() / ALIAS_LENGTH)
-        .mapToObj(i -> text.substring(i * ALIAS_LENGTH, (i + 1) * ALIAS_LENGTH))
-        .toList();
   }
 
   static int number(JsonValue json) {
@@ -112,7 +95,7 @@ public record TrafficQuery(
             RequestQuery.age(json.required("w"), -WARM_UP.toMillis()),
             RequestQuery.phase(json.required("t").asText())),
         number(json.required("o")),
-        aliases(json.required("m")),
+        Aliases.split(json.required("m")),
         new AcceptedEffects(Json.texts(json.required("a"))),
         Json.text(json, "c"));
   }

@@ -1,5 +1,7 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.RequestCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

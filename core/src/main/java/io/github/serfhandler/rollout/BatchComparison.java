@@ -1,11 +1,18 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
-import io.github.serfhandler.haproxy.traffic.RequestReport.Finding;
-import io.github.serfhandler.haproxy.traffic.RequestReport.State;
-import io.github.serfhandler.haproxy.traffic.UpdateWatches.Batch;
+import io.github.serfhandler.haproxy.traffic.ClientResults;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector;
+import io.github.serfhandler.haproxy.traffic.RequestCounts;
+import io.github.serfhandler.haproxy.traffic.RequestHistory;
+import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
+import io.github.serfhandler.rollout.RequestReport.Finding;
+import io.github.serfhandler.rollout.RequestReport.State;
+import io.github.serfhandler.rollout.UpdateWatches.Batch;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -41,6 +48,10 @@ import java.util.stream.IntStream;
  * <p>Windows from 3 s to 2 minutes are examined, so that a busy service is judged quickly and a
  * quiet one at all. A regression is certain if it is significant and shows in each third of a
  * window. It is dropped once a shorter window shows that it has ended, as after a cold start.
+ *
+ * <p>A large rise in errors must last for 3 s, a small one for 9 s, and one without other instances
+ * to compare for 15 s. Requests that pile up must do so for 30 s. Errors and delays are
+ * inconclusive at an instance that serves a tenth more requests than before and than the others.
  */
 final class BatchComparison {
   private static final List<Integer> WINDOWS = List.of(3, 6, 9, 15, 30, 60, 120);
@@ -69,7 +80,7 @@ final class BatchComparison {
 
     RequestCounts last(int seconds) {
       return windows.computeIfAbsent(
-          seconds, first -> Baseline.sum(instances, now - seconds * SECOND, now));
+          seconds, first -> InstanceTraffic.sum(instances, now - seconds * SECOND, now));
     }
   }
 
@@ -91,7 +102,7 @@ final class BatchComparison {
   private FailureRate seen = FailureRate.NONE;
   private boolean isBatchUsed;
 
-  /** Groups the instances, and lets them {@linkplain InstanceTraffic#follow follow} the update. */
+  /** Groups the instances, and lets them {@linkplain UpdatedNode#applyTo follow} the update. */
   BatchComparison(
       ServiceTraffic traffic,
       Collection<InstanceTraffic> instances,
@@ -150,15 +161,15 @@ final class BatchComparison {
             TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt),
             RequestQuery.Phase.CURRENT);
     Baseline.Past past = baseline.of(node, instances, batch.stagedAt);
-    instances.forEach(one -> one.follow(times, now));
+    instances.forEach(one -> times.applyTo(one, now));
     // Earlier requests may have reached the old version, and a sample covers a second.
     long healthy = Math.max(0, now - batch.warmAt + TrafficQuery.WARM_UP.toNanos() - SECOND);
     served =
         served.plus(
-            Baseline.sum(instances, now - Math.min(healthy, LASTING_SECONDS * SECOND), now));
+            InstanceTraffic.sum(instances, now - Math.min(healthy, LASTING_SECONDS * SECOND), now));
     if (batch.equals(current)) {
-      seen = seen.plus(Baseline.sum(instances, batch.stagedAt, now).completed());
-      isBatchUsed |= !Baseline.sum(instances, now - healthy, now).withUnanswered().isEmpty();
+      seen = seen.plus(InstanceTraffic.sum(instances, batch.stagedAt, now).completed());
+      isBatchUsed |= !InstanceTraffic.sum(instances, now - healthy, now).withUnanswered().isEmpty();
     }
     if (!past.wasOutlier()) {
       Group group = updated.computeIfAbsent(batch, first -> new Group());
@@ -176,11 +187,12 @@ final class BatchComparison {
     if (state != State.NORMAL) {
       RequestCounts all = one.history.between(times.stagedAt(now), now);
       RequestCounts recent =
-          one.history.between(one.lastVerdictAt - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt);
+          one.history.between(
+              one.lastVerdictAt() - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt());
       Effect effect =
-          one.isHanging
+          one.isHanging()
                   || recent.unanswered() > recent.completed().failed()
-                  || (one.wasUnanswered && recent.completed().failed() == 0)
+                  || (one.wasUnanswered() && recent.completed().failed() == 0)
               ? Effect.SLOW
               : Effect.ERRORS;
       if (accepted.contains(service, effect)) {
@@ -201,7 +213,7 @@ final class BatchComparison {
                 baseline.reference(effect, past),
                 FailureRate.NONE,
                 /* isCompared= */ true));
-        if (now - one.lastVerdictAt >= SMALL_RISE_SECONDS * SECOND) {
+        if (now - one.lastVerdictAt() >= SMALL_RISE_SECONDS * SECOND) {
           one.retrySoon();
         }
         state = State.UNDECIDED;
@@ -250,13 +262,13 @@ final class BatchComparison {
     Group first = updated.firstEntry().getValue();
     if (hasControl) {
       if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) {
-        first.instances.get(0).isBypassWanted = true;
+        first.instances.get(0).requestBypass();
       }
     } else if (served.equals(RequestCounts.NONE)
         && !first.latest.equals(RequestCounts.NONE)
         && usable(List.of(unchanged)).stream().map(InstanceTraffic::alias).distinct().count()
             == 1) {
-      unchanged.instances.forEach(one -> one.isBypassWanted = true);
+      unchanged.instances.forEach(InstanceTraffic::requestBypass);
     }
   }
 
@@ -317,7 +329,7 @@ final class BatchComparison {
   private static List<InstanceTraffic> usable(List<Group> groups) {
     return groups.stream()
         .flatMap(group -> group.instances.stream())
-        .filter(one -> one.isUsable)
+        .filter(InstanceTraffic::isUsable)
         .toList();
   }
 

@@ -1,11 +1,14 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.cluster.MessageSize;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
-import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,7 +36,7 @@ import java.util.stream.Stream;
  */
 public record RequestQuery(Map<String, UpdatedNode> nodes) {
   /** The name of the query. */
-  public static final String NAME = "service_requests";
+  public static final String NAME = Queries.REQUESTS.name();
 
   /** Leaves room for the node filter within Serf's limit of 1,024 bytes. */
   private static final int MAX_BYTES = 500;
@@ -54,8 +57,21 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
    * @param warmMillis the time since its warm-up ended; negative until then
    */
   public record UpdatedNode(long stagedMillis, long warmMillis, Phase phase) {
-    boolean isWarm() {
-      return warmMillis >= 0;
+    /**
+     * Retries an outlier soon after an update, and ends the verdicts that a rollback makes
+     * obsolete.
+     */
+    void applyTo(InstanceTraffic one, long now) {
+      if (phase == Phase.ROLLED_BACK) {
+        one.forgetSince(stagedAt(now));
+      } else if (warmMillis >= 0 && warmAt(now) - one.lastVerdictAt() > 0) {
+        one.retrySoon();
+      }
+    }
+
+    private JsonValue json() {
+      String word = phase.name().toLowerCase(Locale.ROOT);
+      return JsonArray.of(JsonValue.of(stagedMillis), JsonValue.of(warmMillis), JsonValue.of(word));
     }
 
     long stagedAt(long now) {
@@ -82,21 +98,8 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
 
   /** Encodes as many nodes as fit. */
   public byte[] payload() {
-    JsonObject.Builder json = JsonObject.builder();
-    int room = MAX_BYTES;
-    for (Map.Entry<String, UpdatedNode> entry : nodes.entrySet()) {
-      UpdatedNode node = entry.getValue();
-      JsonValue times =
-          JsonArray.of(
-              JsonValue.of(node.stagedMillis),
-              JsonValue.of(node.warmMillis),
-              JsonValue.of(node.phase.name().toLowerCase(Locale.ROOT)));
-      room -= (JsonValue.of(entry.getKey()).compact() + times.compact()).getBytes(UTF_8).length + 2;
-      if (room >= 0) {
-        json.put(entry.getKey(), times);
-      }
-    }
-    return json.build().compact().getBytes(UTF_8);
+    Map<String, UpdatedNode> fitting = MessageSize.fitting(nodes, UpdatedNode::json, MAX_BYTES);
+    return Json.toObject(fitting, UpdatedNode::json).compact().getBytes(UTF_8);
   }
 
   /**
@@ -106,21 +109,13 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
    */
   public static RequestQuery parse(byte[] payload) {
     Map<String, UpdatedNode> nodes = new LinkedHashMap<>();
-    JsonValue.parseMessage(payload)
-        .asObject()
-        .members()
-        .forEach(
-            (name, json) -> {
-              List<JsonValue> values = json.asArray().elements();
-              if (values.size() >= 3) {
-                nodes.put(
-                    name,
-                    new UpdatedNode(
-                        age(values.get(0), -1),
-                        age(values.get(1), -1),
-                        phase(values.get(2).asText())));
-              }
-            });
+    for (var field : JsonValue.parseMessage(payload).asObject().members().entrySet()) {
+      List<JsonValue> row = field.getValue().asArray().elements();
+      if (row.size() >= 3) {
+        Phase phase = phase(row.get(2).asText());
+        nodes.put(field.getKey(), new UpdatedNode(age(row.get(0), -1), age(row.get(1), -1), phase));
+      }
+    }
     return new RequestQuery(nodes);
   }
 

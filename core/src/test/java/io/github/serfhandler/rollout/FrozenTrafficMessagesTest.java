@@ -1,4 +1,4 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static io.github.serfhandler.testing.FrozenMessages.SEVENTH;
@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.haproxy.traffic.Aliases;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.FrozenMessages;
@@ -77,7 +79,7 @@ class FrozenTrafficMessagesTest {
           .isEqualTo(frozen.text());
     }
     assertThat(TrafficQuery.parse(EIGHTH.find(name, "query", "\"n\":1").bytes()).nodes())
-        .containsExactly(TrafficQuery.alias("m4"));
+        .containsExactly(Aliases.of("m4"));
     assertThat(TrafficReport.parse(EIGHTH.find(name, "response", "outlier").bytes()).seen())
         .isEqualTo(new FailureRate(39, 54));
     byte[] marked = EIGHTH.find("traffic/service_reach", "response", TrafficQuery.NAME).bytes();

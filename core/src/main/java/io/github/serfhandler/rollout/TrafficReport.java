@@ -1,10 +1,13 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.cluster.MessageSize;
+import io.github.serfhandler.haproxy.traffic.Aliases;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -58,41 +61,26 @@ public record TrafficReport(
 
   /** Returns the payload that {@link #parse} reads. */
   public byte[] payload() {
-    List<JsonValue> counts = services.stream().map(RequestReport::json).toList();
+
     JsonObject.Builder json = JsonObject.builder();
     int room = MAX_BYTES;
     if (!idle.isEmpty()) {
-      room -= size(json.put("idle", String.join("", idle)).build());
+      room -= MessageSize.of(json.put("idle", String.join("", idle)).build());
     }
-    List<JsonValue> worse =
-        fitting(
-            regressions.stream().map(Regression::json).toList(),
-            room - (counts.isEmpty() ? 0 : size(counts.get(0))));
-    List<JsonValue> rows =
-        fitting(counts, room - worse.stream().mapToInt(TrafficReport::size).sum());
+    int reserved = services.isEmpty() ? 0 : MessageSize.of(services.get(0).json());
+    List<Regression> worse = MessageSize.fitting(regressions, Regression::json, room - reserved);
+    room -= worse.stream().map(Regression::json).mapToInt(MessageSize::of).sum();
+    List<RequestReport> rows = MessageSize.fitting(services, RequestReport::json, room);
     return json.put("known", known)
         .put("canaries", String.join("", canaries))
         .put("failed", seen.failed())
         .put("total", seen.total())
-        .put("worse", JsonArray.of(worse))
-        .put("counts", JsonArray.of(rows))
-        .put(
-            "all", isComplete && worse.size() == regressions.size() && rows.size() == counts.size())
+        .put("worse", Json.toArray(worse, Regression::json))
+        .put("counts", Json.toArray(rows, RequestReport::json))
+        .put("all", isComplete && worse.equals(regressions) && rows.equals(services))
         .build()
         .compact()
         .getBytes(UTF_8);
-  }
-
-  private static List<JsonValue> fitting(List<JsonValue> rows, int room) {
-    int count = 0;
-    for (int used = 0; count < rows.size() && used + size(rows.get(count)) <= room; count++) {
-      used += size(rows.get(count));
-    }
-    return rows.subList(0, count);
-  }
-
-  private static int size(JsonValue row) {
-    return row.compact().getBytes(UTF_8).length + 1;
   }
 
   /**
@@ -104,17 +92,17 @@ public record TrafficReport(
     JsonObject json = JsonValue.parseMessage(payload).asObject();
     return new TrafficReport(
         TrafficQuery.number(json.required("known")),
-        TrafficQuery.aliases(json.required("canaries")),
+        Aliases.split(json.required("canaries")),
         RequestReport.rate(List.of(json.required("failed"), json.required("total")), 0),
         rows(json.required("worse"), Regression.FIELDS)
             .flatMap(row -> Regression.parse(row).stream())
             .toList(),
         rows(json.required("counts"), RequestReport.FIELDS).map(RequestReport::parseRow).toList(),
-        json.member("idle").map(TrafficQuery::aliases).orElse(List.of()),
+        json.member("idle").map(Aliases::split).orElse(List.of()),
         json.required("all").asBoolean());
   }
 
-  private static Stream<List<JsonValue>> rows(JsonValue json, int fields) {
+  static Stream<List<JsonValue>> rows(JsonValue json, int fields) {
     return json.asArray().elements().stream()
         .map(row -> row.asArray().elements())
         .filter(row -> row.size() >= fields);

@@ -1,15 +1,23 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.MessageSize;
+import io.github.serfhandler.haproxy.traffic.ClientResults;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
+import io.github.serfhandler.haproxy.traffic.OutlierDetector;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector.Evidence;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
+import io.github.serfhandler.haproxy.traffic.RequestCounts;
+import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.rollout.RequestQuery.Phase;
+import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -79,16 +87,23 @@ public record RequestReport(
   }
 
   /**
-   * Sums up the histories of the instances.
-   *
-   * @param failures selects the requests that count as failed
+   * Applies the query of a coordinator of an earlier release, and sums up the histories of the
+   * instances.
    */
-  static RequestReport of(
+  static RequestReport of(ServiceTraffic traffic, RequestQuery query, long now) {
+    return traffic.inspect(
+        (instances, clients) -> of(traffic.service(), instances, clients, query, now));
+  }
+
+  private static RequestReport of(
       String service,
       Collection<InstanceTraffic> instances,
-      Function<RequestCounts, FailureRate> failures,
+      ClientResults clients,
       RequestQuery query,
       long now) {
+    // Unless the service is failing, unanswered requests may be long polls.
+    Function<RequestCounts, FailureRate> failures =
+        clients.isFailing() ? RequestCounts::withUnanswered : RequestCounts::completed;
     Finding worst = Finding.NONE;
     FailureRate seen = FailureRate.NONE;
     FailureRate warm = FailureRate.NONE;
@@ -96,13 +111,15 @@ public record RequestReport(
     List<InstanceTraffic> peers = new ArrayList<>();
     long period = 0;
     for (InstanceTraffic one : instances) {
-      UpdatedNode node = query.nodes().get(one.instance.node());
-      Finding found =
-          node == null
-              ? Finding.NONE
-              : finding(one, node, past(one, node, RequestCounts::completed, now), now);
-      if (node == null || node.phase() != Phase.CURRENT) {
-        if (node == null || isVerified(one, node, query, now)) {
+      UpdatedNode node = query.nodes().get(one.instance().node());
+      if (node == null) {
+        peers.add(one);
+        continue;
+      }
+      node.applyTo(one, now);
+      Finding found = finding(one, node, past(one, node, RequestCounts::completed, now), now);
+      if (node.phase() != Phase.CURRENT) {
+        if (isVerified(one, node, query, now)) {
           peers.add(one);
         }
         worst = found.state == State.OUTLIER ? worst.worse(found) : worst;
@@ -154,21 +171,21 @@ public record RequestReport(
 
   static Finding finding(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
     FailureRate rate = one.history.between(node.stagedAt(now), now).withUnanswered();
-    return new Finding(one.instance.node(), state(one, node, past, now), rate);
+    return new Finding(one.instance().node(), state(one, node, past, now), rate);
   }
 
   private static State state(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
-    Evidence evidence = one.evidence;
+    Evidence evidence = one.evidence();
     if (evidence == null) {
       RequestCounts warm = one.history.between(node.warmAt(now), now);
-      return one.isHanging && warm.succeeded() == 0 ? State.UNDECIDED : State.NORMAL;
+      return one.isHanging() && warm.succeeded() == 0 ? State.UNDECIDED : State.NORMAL;
     }
 
     boolean isNew =
         !wasOutlier(one, node, now)
             && evidence.own().isFarAbove(past)
             && (past.failed() == 0 || evidence.own().evidenceAbove(past) >= STRONG);
-    if (one.lastVerdictAt - node.warmAt(now) > 0
+    if (one.lastVerdictAt() - node.warmAt(now) > 0
         && one.history.between(node.warmAt(now), now).withUnanswered().failed() > 0) {
       // Peers that were idle may still turn out to fail alike.
       State found = evidence.peers().isEmpty() ? State.SUSPECT : State.OUTLIER;
@@ -193,18 +210,9 @@ public record RequestReport(
 
   /** Encodes as many reports as fit, worst first. */
   public static byte[] payload(List<RequestReport> reports) {
-    List<RequestReport> ordered = new ArrayList<>(reports);
-    ordered.sort(WORST_FIRST);
-    List<JsonValue> rows = new ArrayList<>();
-    int room = MAX_BYTES;
-    for (RequestReport report : ordered) {
-      JsonValue row = report.json();
-      room -= row.compact().getBytes(UTF_8).length + 1;
-      if (room >= 0) {
-        rows.add(row);
-      }
-    }
-    return JsonArray.of(rows).compact().getBytes(UTF_8);
+    List<RequestReport> ordered = reports.stream().sorted(WORST_FIRST).toList();
+    List<RequestReport> fitting = MessageSize.fitting(ordered, RequestReport::json, MAX_BYTES);
+    return Json.toArray(fitting, RequestReport::json).compact().getBytes(UTF_8);
   }
 
   JsonValue json() {
@@ -225,9 +233,7 @@ public record RequestReport(
    * @throws JsonException if it is invalid
    */
   public static List<RequestReport> parse(byte[] payload) {
-    return JsonValue.parseMessage(payload).asArray().elements().stream()
-        .map(row -> row.asArray().elements())
-        .filter(values -> values.size() >= FIELDS)
+    return TrafficReport.rows(JsonValue.parseMessage(payload), FIELDS)
         .map(RequestReport::parseRow)
         .toList();
   }

@@ -1,13 +1,14 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.Phase;
-import io.github.serfhandler.haproxy.traffic.RequestQuery.UpdatedNode;
-import io.github.serfhandler.haproxy.traffic.RequestReport.Finding;
-import io.github.serfhandler.haproxy.traffic.RequestReport.State;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.rollout.RequestQuery.Phase;
+import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
+import io.github.serfhandler.rollout.RequestReport.Finding;
+import io.github.serfhandler.rollout.RequestReport.State;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

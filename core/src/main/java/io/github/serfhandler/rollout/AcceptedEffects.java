@@ -1,4 +1,4 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

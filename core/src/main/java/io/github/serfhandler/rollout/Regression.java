@@ -1,6 +1,8 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.haproxy.traffic.Aliases;
+import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import java.util.ArrayList;
@@ -11,8 +13,8 @@ import java.util.Optional;
 /**
  * A load balancer's observation that a service has become worse during a rolling update. Immutable.
  *
- * @param node the {@linkplain TrafficQuery#alias alias} of the updated node that is affected most;
- *     empty if the observation concerns the service as a whole
+ * @param node the {@linkplain Aliases#of alias} of the updated node that is affected most; empty if
+ *     the observation concerns the service as a whole
  * @param isCertain whether the effect is both significant and lasting, so that waiting is pointless
  * @param own the {@linkplain Effect#rate rate} of the affected instances
  * @param isCompared whether other instances did better at the same time, which rules out a shared

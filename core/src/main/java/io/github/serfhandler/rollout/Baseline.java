@@ -1,7 +1,11 @@
-package io.github.serfhandler.haproxy.traffic;
+package io.github.serfhandler.rollout;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
+import io.github.serfhandler.haproxy.traffic.FailureRate;
+import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
+import io.github.serfhandler.haproxy.traffic.RequestCounts;
+import io.github.serfhandler.haproxy.traffic.RequestHistory;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,7 +71,7 @@ final class Baseline {
     if (past != null && past.stagedAt == stagedAt) {
       return past;
     }
-    RequestCounts latest = sum(instances, stagedAt - 15 * SECOND, stagedAt);
+    RequestCounts latest = InstanceTraffic.sum(instances, stagedAt - 15 * SECOND, stagedAt);
     if (past == null) {
       boolean wasOutlier = instances.stream().anyMatch(one -> one.wasOutlierAt(stagedAt));
       past = new Past(before(instances, stagedAt), latest, wasOutlier, stagedAt);
@@ -82,7 +86,7 @@ final class Baseline {
 
   /** Returns the requests a second that some instances got before the first batch. */
   double requestRate(List<InstanceTraffic> instances) {
-    return sum(instances, start - 60 * SECOND, start).completed().total() / 60.0;
+    return InstanceTraffic.sum(instances, start - 60 * SECOND, start).completed().total() / 60.0;
   }
 
   /** Returns whether the service was already failing, so that its error rate is not steady. */
@@ -92,7 +96,7 @@ final class Baseline {
 
   /** Replaces the past once instances without the version show that it no longer applies. */
   void refresh(List<InstanceTraffic> unchanged, long now) {
-    RequestCounts recent = sum(unchanged, now - 9 * SECOND, now);
+    RequestCounts recent = InstanceTraffic.sum(unchanged, now - 9 * SECOND, now);
     if (isBetter(recent, service) && isBetter(recent, before(unchanged, start))) {
       service = recent;
       clients = recent;
@@ -126,7 +130,7 @@ final class Baseline {
   }
 
   private static RequestCounts before(List<InstanceTraffic> instances, long end) {
-    return before((from, to) -> sum(instances, from, to), end);
+    return before((from, to) -> InstanceTraffic.sum(instances, from, to), end);
   }
 
   /** Prefers a shorter period if failures began or ended in it, which the average would hide. */
@@ -146,13 +150,5 @@ final class Baseline {
         || (recent.completed().failed() > 1
             && Effect.ERRORS.evidence(recent.completed(), earlier.completed(), FailureRate.NONE)
                 >= (earlier.completed().share() > 0.5 ? Effect.WEAK : DIFFERENT));
-  }
-
-  static RequestCounts sum(List<InstanceTraffic> instances, long begin, long end) {
-    RequestCounts sum = RequestCounts.NONE;
-    for (InstanceTraffic one : instances) {
-      sum = sum.plus(one.history.between(begin, end));
-    }
-    return sum;
   }
 }
