@@ -66,21 +66,23 @@
     <jspecify.version>1.0.1</jspecify.version>
     <msgpack.version>0.9.12</msgpack.version>
     <snakeyaml.version>3.2</snakeyaml.version>
-    <java-diff-utils.version>4.15</java-diff-utils.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <harrel.version>1.9.1</harrel.version>
+    <!-- 4.2 rejects linked templates, and renders backslashes in literals and decimal arithmetic differently. -->
     <pebble.version>4.1.2</pebble.version>
     <jetty.version>12.1.16</jetty.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <!-- The version that Pebble needs; slf4j-nop must have the same version. -->
-    <slf4j.version>2.0.18</slf4j.version>
+    <!-- At least the version that Pebble needs; slf4j-nop must have the same version. -->
+    <slf4j.version>2.0.20</slf4j.version>
     <prometheus.version>1.10.0</prometheus.version>
     <!-- Draws the dashboard. -->
     <preact.version>10.28.0</preact.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
+    <!-- Stays at this version, which is for JUnit 5; see docs/adr/0002-few-libraries.md. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- Tests compare our JSON reader with Jackson. The version that jsonschema uses. -->
     <jackson.version>2.22.1</jackson.version>
     <!-- Checks the JSON Schema of the settings in tests. The major version for Jackson 2. -->
@@ -299,7 +301,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -525,7 +527,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.6.1</version>
+            <version>3.7.0</version>
             <executions>
               <execution>
                 <id>enforce</id>
