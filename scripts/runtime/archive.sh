@@ -58,6 +58,9 @@ may_listen() {
 archive_option() {
   if [ "$java_version" -ge 24 ]; then
     archive_flag=-XX:AOTCache=$1
+  elif [ "${1##*/}" = classes-ports ]; then
+    # This archive is a layer on top of another; see make-archive.
+    archive_flag=-XX:SharedArchiveFile=${1%/*}/classes:$1
   else
     archive_flag=-XX:SharedArchiveFile=$1
   fi
