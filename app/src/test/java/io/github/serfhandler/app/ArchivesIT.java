@@ -28,7 +28,9 @@ class ArchivesIT {
         touch -d 2020-01-01 jvm/$1/lib/modules
         echo '#!/bin/sh
           env >>calls
-          for a; do case $a in -XX:AOTCache=* | -XX:SharedArchiveFile=*) : >"${a#*=}" ;; esac; done
+          for a; do case $a in
+            -XX:AOTCache=* | -XX:SharedArchiveFile=* | -XX:ArchiveClassesAtExit=*) : >"${a#*=}" ;;
+          esac; done
           [ ! -e broken ]' >jvm/$1/bin/java
         chmod +x jvm/$1/bin/java
       }
