@@ -32,6 +32,7 @@ import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.haproxy.HaproxyUpdater;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,9 +40,11 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
 
@@ -52,6 +55,8 @@ import java.util.zip.Deflater;
 @ArchTag("slow")
 class ArchitectureTest {
   private static final String ROOT = "io.github.serfhandler.";
+  private static final Path ACTIVITIES =
+      Path.of("../core/src/main/java/io/github/serfhandler/schedule/Activity.java");
 
   /** Excludes test code. */
   static final class WithoutTestkit implements ImportOption {
@@ -227,7 +232,7 @@ class ArchitectureTest {
       String source = Files.exists(file) ? Files.readString(file) : "";
       for (MatchResult lock : block.matcher(source).results().toList()) {
         String own =
-            "private final Object %1$s;| %1$s =\\s+(new |Collections)"
+            "private final Object %1$s;|[ .]%1$s =\\s+(new |Collections)"
                 .formatted(Pattern.quote(lock.group(1)));
         if (!Pattern.compile(own).matcher(source).find()) {
           foreign.add(type.getSimpleName() + "." + lock.group(1));
@@ -235,6 +240,125 @@ class ArchitectureTest {
       }
     }
     assertThat(foreign).containsExactly("ProgramRunner.in");
+  }
+
+  /** The code that may use the system's clocks, as patterns for a class or {@code Class.method}. */
+  private static final List<String> USERS_OF_THE_SYSTEM_CLOCK =
+      List.of(
+          // The scheduler, the daemon's entry point, and the standalone libraries.
+          "(schedule|client|handlertest)\\..*|Daemon.run",
+          // Code for commands, which have no daemon.
+          "app\\.(cli|commands|dev|doctor|drain|etcd|membership|publish|training)\\..*",
+          "Child|Supervisor|OneShotRun|AgentClient|ClusterReport|DaemonlessNode|ProgressWait",
+          "DrainRequest|SerfOnlyNodes|NodeDistances.once|ManagedFiles.updateOnce|Factories",
+          // Bounds a blocking call or a socket operation, which takes real time.
+          "ProgramRunner|CheckRunner|ConnectProbe|TimedExchange|GossipKeyProbe|MemberPorts",
+          "ConnectionLimiter|LineStream|EtcdSource|FileLock|ConfigLock|VersionClaim|Delivery",
+          "BackgroundWriter|BackgroundLog.close|HandlerModule.register",
+          "(AgentHandlers|HandlerQueue|FileGroups|PeerFetcher).await.*|AgentHandlers.stopQueues",
+          "KeyringReader.read|KeyWriter|SelfTester.selfTestArrives|ConfigFreshness.status",
+          // Measures the speed or the resources of this process.
+          "CpuShortage|RunQueueWait|HeapTrimmer|RenderTime|SchemaLimits",
+          // Compares with the time of a file or of another process.
+          "DamagedFiles|StagedFile|DrainFile|KeyringFile|RecordFiles|NodeRecords|FolderIndex",
+          "source\\.directory\\..*|SourceAge|SourceSnapshot|SupervisedPrograms.read",
+          "DockerEngine|RemoteMembers|CommandRoutes",
+          // Exposed types, whose signatures are fixed, and the code that they create or use.
+          "ConfigIndex|ConfigStoreSettings|Purges|LocalNode|HandlerCall|HaproxyUpdater",
+          "ConfigCallbacks|RetainedSections|AgentHandlers.problems",
+          // Static code, which has no constructor.
+          "StderrLogger|OutOfMemory|SafePath|PeerMessages.none");
+
+  @ArchTest
+  static void theDaemonTakesItsTimeFromTheScheduler(JavaClasses classes) {
+    Pattern exempt =
+        Pattern.compile("\\.(" + String.join("|", USERS_OF_THE_SYSTEM_CLOCK) + ")(\\.|$)");
+    String systemClock =
+        "System\\.(nanoTime|currentTimeMillis)|(Clock|InstantSource)\\.system.*"
+            + "|(Instant|\\w+Time|LocalDate)\\.now|Scheduler\\.(SYSTEM|<init>)";
+    assertThat(
+            accesses(classes, systemClock)
+                .filter(access -> !isClockOfAFileStore(access))
+                .map(access -> outermost(access).getName() + "." + access.getOrigin().getName())
+                .filter(exempt.asPredicate().negate()))
+        .isEmpty();
+  }
+
+  /** A {@code FileStore} compares its clock with the modification times of files. */
+  private static boolean isClockOfAFileStore(JavaAccess<?> access) {
+    return access.getName().equals("systemUTC")
+        && access.getOrigin().getConstructorCallsFromSelf().stream()
+            .anyMatch(call -> call.getTargetOwner().getSimpleName().equals("FileStore"));
+  }
+
+  @ArchTest
+  static void onlyTheSchedulerCreatesWorkersAndTimers(JavaClasses classes) {
+    assertThat(users(classes, "(WorkerThread|ReactiveWorker)\\.<init>"))
+        .containsOnly("Scheduler", "FileEvents");
+    assertThat(
+            users(
+                classes, "(Timer|ScheduledThreadPoolExecutor)\\.<init>|Executors\\..*Scheduled.*"))
+        .containsOnly("PeerFetcher");
+  }
+
+  @ArchTest
+  static void eachActivityNamesItsOnlyOwner(JavaClasses classes) throws IOException {
+    String list = Files.readString(ACTIVITIES);
+    for (Activity activity : Activity.values()) {
+      int end = list.indexOf("\n  " + activity + "(");
+      String owner = namesIn(list.substring(list.lastIndexOf("/**", end), end)).get(0);
+      assertThat(
+              classes.get(Activity.class).getField(activity.name()).getAccessesToSelf().stream()
+                  .map(access -> outermost(access).getSimpleName()))
+          .as(activity.name())
+          .containsOnly("Activity", owner);
+    }
+  }
+
+  @ArchTest
+  static void theActivitiesNameEachSourceOfWakeUps(JavaClasses classes) throws IOException {
+    Set<String> sources =
+        users(classes, "(Trigger|Tracked|Reactions)\\.<init>|FileEvents\\.track.*");
+    sources.removeAll(Set.of("Tracked", "Reactions", "ReactiveWorker"));
+    Set<String> named = new HashSet<>(namesIn(Files.readString(ACTIVITIES)));
+    sources.removeAll(named);
+    assertThat(sources).as("sources that Activity does not name").isEmpty();
+    classes.forEach(type -> named.remove(type.getSimpleName()));
+    assertThat(named).as("names in Activity that are not classes").isEmpty();
+  }
+
+  private static List<String> namesIn(String javadoc) {
+    return Pattern.compile("\\{@code[\\s*]+(\\w+)}")
+        .matcher(javadoc)
+        .results()
+        .map(name -> name.group(1))
+        .toList();
+  }
+
+  /** Returns the calls, method references and field accesses that match {@code Class.member}. */
+  private static Stream<JavaAccess<?>> accesses(JavaClasses classes, String target) {
+    Pattern pattern = Pattern.compile(target);
+    return classes.stream()
+        .flatMap(type -> type.getAccessesFromSelf().stream())
+        .filter(
+            one ->
+                pattern
+                    .matcher(one.getTargetOwner().getSimpleName() + "." + one.getName())
+                    .matches());
+  }
+
+  private static Set<String> users(JavaClasses classes, String target) {
+    return accesses(classes, target)
+        .map(access -> outermost(access).getSimpleName())
+        .collect(Collectors.toCollection(HashSet::new));
+  }
+
+  private static JavaClass outermost(JavaAccess<?> access) {
+    JavaClass type = access.getOriginOwner();
+    while (type.getEnclosingClass().isPresent()) {
+      type = type.getEnclosingClass().get();
+    }
+    return type;
   }
 
   @ArchTest

@@ -152,8 +152,7 @@ class TrainingIT {
     assertThat(dig.out()).contains("node1");
     assertThat(agent.signal("TERM").status()).isZero();
     assertThat(classes("start"))
-        .filteredOn(
-            name -> name.matches("io.github.serfhandler.(network.api|network.dns|util.http).*"))
+        .filteredOn(name -> name.matches("io.github.serfhandler.(network.api|network.dns|http).*"))
         .hasSizeGreaterThan(50)
         .isSubsetOf(trained);
   }

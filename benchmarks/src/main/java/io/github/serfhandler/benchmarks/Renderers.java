@@ -1,5 +1,6 @@
 package io.github.serfhandler.benchmarks;
 
+import io.github.serfhandler.config.PublishedConfig;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
 import io.github.serfhandler.haproxy.HaproxySettings;
 import io.github.serfhandler.render.EnvRenderer;
@@ -44,7 +45,7 @@ public final class Renderers {
     renderers.put("nginx", new NginxRenderer());
     renderers.put("prometheus", new PrometheusRenderer());
     renderers.put("env", new EnvRenderer());
-    renderers.put("template", new TemplateRenderer(template));
+    renderers.put("template", new TemplateRenderer(template, PublishedConfig.none()));
     return renderers;
   }
 }

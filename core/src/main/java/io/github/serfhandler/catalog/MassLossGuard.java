@@ -118,14 +118,6 @@ public final class MassLossGuard {
   }
 
   /**
-   * Runs one pass and returns the view including retained instances. This overload is for a
-   * long-running process that knows no local services.
-   */
-  public View pass(Catalog catalog, ProductSubscription subscription, Instant time) {
-    return pass(catalog, subscription, Own.UNKNOWN, /* isOneShot= */ false, time);
-  }
-
-  /**
    * Runs one pass and returns the view including retained instances. The same catalog may yield a
    * different view once the earliest {@link RetainedInstance#until} has passed.
    *

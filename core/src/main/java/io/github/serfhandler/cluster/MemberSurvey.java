@@ -13,10 +13,11 @@ import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +29,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -79,15 +79,14 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
     NONE
   }
 
+  private final Scheduler scheduler;
   private final Supplier<SerfClient> agent;
   private final Memory memory;
   private final GossipBudget budget;
   private final PeerMessages messages;
   private final Introduction introduction;
-  private final Clock clock;
-  private final LongSupplier nanoTime;
   private final System.Logger log;
-  private final ReactiveWorker worker = new ReactiveWorker();
+  private final ReactiveWorker worker;
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
   /** The nodes whose requests await a response. */
@@ -114,21 +113,20 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
 
   /** Creates a survey, which starts with the first discovery pass that shows another member. */
   public MemberSurvey(
+      Scheduler scheduler,
       Supplier<SerfClient> agent,
       Memory memory,
       GossipBudget budget,
       PeerMessages messages,
       Introduction introduction,
-      Clock clock,
-      LongSupplier nanoTime,
       System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.reactiveWorker(Activity.SURVEY, ReactiveWorker.DELAY);
     this.agent = agent;
     this.memory = memory;
     this.budget = budget;
     this.messages = messages;
     this.introduction = introduction;
-    this.clock = clock;
-    this.nanoTime = nanoTime;
     this.log = log;
     messages.subscribe(
         REQUEST,
@@ -144,8 +142,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
     boolean isSame = KnownNodes.hasSameMembers(snapshot, next);
     show(next);
     if (!isSame) {
-      worker.start(
-          "survey", () -> memory.known().nodes().isEmpty() ? WorkerThread.NEVER : step(), log);
+      worker.start(() -> memory.known().nodes().isEmpty() ? WorkerThread.NEVER : step(), log);
       worker.signal();
     }
   }
@@ -156,7 +153,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
 
   /** Does what is due, and returns the nanoseconds until the next call. */
   long step() throws InterruptedException {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     List<String> asking = List.copyOf(requesters);
     asking.forEach(requesters::remove);
     waiting.addAll(asking);
@@ -192,7 +189,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
       }
       Schedule schedule = before.get(node.name());
       if (schedule == null || schedule.release() != one.release()) {
-        long valid = TimeUnit.MILLISECONDS.toNanos(one.silentUntil() - clock.millis());
+        long valid = TimeUnit.MILLISECONDS.toNanos(one.silentUntil() - scheduler.clock().millis());
         schedule =
             valid > 0 // The finding of the previous process still applies.
                 ? new Schedule(now + Math.min(valid / 2, maxPause()), maxPause(), one.release())
@@ -262,7 +259,9 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
     try (SerfClient client = agent.get()) {
       ReleaseProbe result = worker.interruptibly(() -> ReleaseProbe.run(client, self, names));
       // The result stays valid long enough to survive one lost probe.
-      long until = clock.millis() + (2L * rounds + 1) * TimeUnit.NANOSECONDS.toMillis(maxPause());
+      long until =
+          scheduler.clock().millis()
+              + (2L * rounds + 1) * TimeUnit.NANOSECONDS.toMillis(maxPause());
       Map<String, Long> serfOnly = new HashMap<>();
       result.silent().forEach(name -> serfOnly.put(name, until));
       remember(new HashMap<>(result.releases()), serfOnly);
@@ -292,7 +291,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
       return;
     }
     JsonObject.Builder findings = JsonObject.builder().put(snapshot.self(), Release.CURRENT.word());
-    long now = clock.millis();
+    long now = scheduler.clock().millis();
     for (Map.Entry<String, KnownNodes.Known> node : memory.known().nodes().entrySet()) {
       KnownNodes.Known one = node.getValue();
       if (one.release().isKnown()) {
@@ -319,7 +318,8 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
         .forEach(
             (name, value) -> {
               if (value instanceof JsonNumber) {
-                serfOnly.put(name, clock.millis() + Math.min(value.asLong(), MAX_VALID_MILLIS));
+                serfOnly.put(
+                    name, scheduler.clock().millis() + Math.min(value.asLong(), MAX_VALID_MILLIS));
               } else {
                 releases.put(name, Release.of(value.asText()));
               }

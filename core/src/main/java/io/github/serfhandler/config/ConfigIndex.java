@@ -3,8 +3,10 @@ package io.github.serfhandler.config;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.FileFingerprint;
@@ -103,12 +105,12 @@ public final class ConfigIndex implements AutoCloseable {
     signal = onChange;
     synchronized (watcherLock) {
       if (data.watcher == null) {
-        WorkerThread worker = WorkerThread.shared();
+        WorkerThread worker = Scheduler.SYSTEM.worker(Activity.CONFIG_INDEX);
         Reactions tasks = new Reactions(System::nanoTime, FileEvents.SETTLE_TIME, worker::signal);
         ConfigIndex reader = share();
         data.handles.remove(reader); // It finds changes, but receives none.
         tasks.add("configuration files", Duration.ZERO, reader::watch);
-        worker.start("config-index", tasks::run, System.getLogger("io.github.serfhandler.sync"));
+        worker.start(tasks::run, System.getLogger("io.github.serfhandler.sync"));
         data.watcher = worker;
       }
     }

@@ -5,6 +5,7 @@ import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.DaemonThreads;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -291,13 +292,7 @@ final class UpdateTransaction {
       return;
     }
     ExecutorService threads =
-        Executors.newFixedThreadPool(
-            count,
-            task -> {
-              Thread thread = new Thread(task, "config-write");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newFixedThreadPool(count, DaemonThreads.named("config-write"));
     try {
       CompletableFuture.allOf(
               pending.stream()

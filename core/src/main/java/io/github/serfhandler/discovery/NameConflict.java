@@ -11,6 +11,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
@@ -21,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -73,14 +74,14 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   private static final String DEAD = "Old state: 2";
 
+  private final Scheduler scheduler;
   private final SerfClient client;
-  private final LongSupplier nanoTime;
   private final String remedy;
   private final Consumer<String> otherLines;
   private volatile long reachedAt;
   private volatile String reason = "";
 
-  private final WorkerThread reader = new WorkerThread();
+  private final WorkerThread reader;
   private final Trigger newLines = new Trigger();
 
   /** Whether the Serf agent has responded since the last attempt to open its log. */
@@ -151,12 +152,13 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
    * @param otherLines receives the agent's other new warnings and errors, on the reader's thread
    */
   public NameConflict(
-      SerfClient client, LongSupplier nanoTime, boolean isManaged, Consumer<String> otherLines) {
+      Scheduler scheduler, SerfClient client, boolean isManaged, Consumer<String> otherLines) {
+    this.scheduler = scheduler;
+    this.reader = scheduler.worker(Activity.SERF_LOG);
     this.remedy = remedy(isManaged);
     this.otherLines = otherLines;
     this.client = client;
-    this.nanoTime = nanoTime;
-    this.reachedAt = nanoTime.getAsLong();
+    this.reachedAt = scheduler.nanoTime();
   }
 
   /**
@@ -170,9 +172,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   @Override
   public void reached() {
-    reachedAt = nanoTime.getAsLong();
+    reachedAt = scheduler.nanoTime();
     mayOpen.set(true);
-    reader.start("serf-log", this::read, LOG);
+    reader.start(this::read, LOG);
     reader.signal();
   }
 
@@ -191,7 +193,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   private boolean isWithin(Duration time, long since) {
-    return nanoTime.getAsLong() - since < time.toNanos();
+    return scheduler.nanoTime() - since < time.toNanos();
   }
 
   /** Reads the lines that have arrived, and returns the nanoseconds until the next call. */
@@ -235,7 +237,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   private void connected() {
     self = client.stats().agentName(); // The name may have changed with a restart.
-    connectedAt = nanoTime.getAsLong();
+    connectedAt = scheduler.nanoTime();
   }
 
   private void examine(LogLine line) {
@@ -259,7 +261,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   private synchronized void add(Conflict conflict) {
     forgetOld();
     if (conflicts.size() < MAX_NAMES || conflicts.containsKey(conflict)) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       conflicts.merge(conflict, new Lines(now, now, 0), Lines::then);
       newLines.fire();
     }
@@ -285,7 +287,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   @GuardedBy("this")
   private void forgetOld() {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     conflicts.values().removeIf(lines -> lines.isOver(now));
   }
 

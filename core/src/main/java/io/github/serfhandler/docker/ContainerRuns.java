@@ -8,8 +8,9 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -79,14 +80,15 @@ final class ContainerRuns {
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.docker");
 
+  private final Scheduler scheduler;
   private final Map<String, Run> runs;
   private final BackgroundWriter writer;
   private volatile String text = "";
-  private final InstantSource clock;
 
-  ContainerRuns(StateFile file, InstantSource clock) {
-    this.writer = new BackgroundWriter("containers", () -> file.write(text), LOG);
-    this.clock = clock;
+  ContainerRuns(Scheduler scheduler, StateFile file) {
+    this.scheduler = scheduler;
+    this.writer =
+        new BackgroundWriter(scheduler.worker(Activity.CONTAINERS), () -> file.write(text), LOG);
     this.runs = file.read(new TreeMap<>(), json -> Json.toMap(json, Run::parse));
   }
 
@@ -121,13 +123,13 @@ final class ContainerRuns {
     boolean hasRestarted = container.restarts() > run.restarts || (isNewRun && isWaiting);
     if ((isKnown && hasRestarted) || isWaiting) {
       run.isLoop = (run.isLoop || hasRestarted) && isWithin(LOOP, run.restarted);
-      run.restarted = clock.millis();
+      run.restarted = scheduler.clock().millis();
     }
     run.isNew |= isNewRun;
     run.signalled = isNewRun ? 0 : run.signalled;
     run.health =
         isNewRun || !container.health().equals("starting") ? container.health() : run.health;
-    run.ended = container.isRunning() || isWaiting ? 0 : clock.millis();
+    run.ended = container.isRunning() || isWaiting ? 0 : scheduler.clock().millis();
     run.exitStatus = container.isRunning() ? run.exitStatus : container.exitStatus();
     run.name = container.name();
     run.started = container.startedAt();
@@ -146,7 +148,7 @@ final class ContainerRuns {
     List<Integer> signals = List.of((int) run.stopSignal, Container.SIGTERM, Container.SIGKILL);
     boolean isStop =
         isCurrent && event.kind() == Kind.SIGNALLED && signals.contains(event.number());
-    run.signalled = isStop ? clock.millis() : run.signalled;
+    run.signalled = isStop ? scheduler.clock().millis() : run.signalled;
     return isStop;
   }
 
@@ -154,7 +156,8 @@ final class ContainerRuns {
   void listed(Set<String> running) {
     runs.forEach(
         (id, run) ->
-            run.ended = running.contains(id) || run.ended != 0 ? run.ended : clock.millis());
+            run.ended =
+                running.contains(id) || run.ended != 0 ? run.ended : scheduler.clock().millis());
   }
 
   void forget(String id) {
@@ -170,7 +173,8 @@ final class ContainerRuns {
   }
 
   private boolean isWithin(Duration period, long time) {
-    return Math.abs(clock.millis() - time) < period.toMillis(); // The clock may have been set back.
+    // The clock may have been set back.
+    return Math.abs(scheduler.clock().millis() - time) < period.toMillis();
   }
 
   /** Returns the crash loops. Such containers are hardly ever registered, so no check fails. */

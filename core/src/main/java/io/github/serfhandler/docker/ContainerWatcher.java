@@ -9,7 +9,9 @@ import io.github.serfhandler.docker.ContainerServices.Host;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.registry.Registrar;
@@ -18,7 +20,6 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,12 +53,13 @@ public final class ContainerWatcher
   /** With more containers waiting for inspection, events only trigger a listing. */
   private static final int MAX_PENDING = 10_000;
 
+  private final Scheduler scheduler;
   private final Path socket;
   private final DockerEngine engine;
   private final Registrar registrar;
   private final long listNanos;
-  private final WorkerThread events = new WorkerThread();
-  private final WorkerThread inspector = WorkerThread.shared();
+  private final WorkerThread events;
+  private final WorkerThread inspector;
   private final Backoff reconnection = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   /** Fires after each result of a request to Docker, because only those can start a problem. */
@@ -103,26 +105,36 @@ public final class ContainerWatcher
   private String listFailure = "";
 
   @GuardedBy("this")
-  private long nextListing = System.nanoTime();
+  private long nextListing;
 
   @GuardedBy("this")
-  private long nextHealthReport = System.nanoTime();
+  private long nextHealthReport;
 
   @GuardedBy("this")
   private boolean hasNewListing;
 
   /** Creates a watcher, which starts when the node's address and products are known. */
-  public ContainerWatcher(Path socket, Registrar registrar, StateFile state) {
-    this(socket, registrar, state, LIST_INTERVAL, TIMEOUT);
+  public ContainerWatcher(Scheduler scheduler, Path socket, Registrar registrar, StateFile state) {
+    this(scheduler, socket, registrar, state, LIST_INTERVAL, TIMEOUT);
   }
 
   ContainerWatcher(
-      Path socket, Registrar registrar, StateFile state, Duration listInterval, Duration timeout) {
+      Scheduler scheduler,
+      Path socket,
+      Registrar registrar,
+      StateFile state,
+      Duration listInterval,
+      Duration timeout) {
+    this.scheduler = scheduler;
+    this.events = scheduler.worker(Activity.DOCKER_EVENTS);
+    this.inspector = scheduler.worker(Activity.DOCKER);
+    this.nextListing = scheduler.nanoTime();
+    this.nextHealthReport = scheduler.nanoTime();
     this.socket = socket;
     this.engine = new DockerEngine(socket, timeout);
     this.registrar = registrar;
     this.listNanos = listInterval.toNanos();
-    this.runs = new ContainerRuns(state, Clock.systemUTC());
+    this.runs = new ContainerRuns(scheduler, state);
     this.registry = new ContainerRegistry(registrar, runs);
   }
 
@@ -141,14 +153,14 @@ public final class ContainerWatcher
       host = next;
       listWithin(0);
       runs.start();
-      events.start("docker-events", this::follow, LOG);
-      inspector.start("docker", this::step, LOG);
+      events.start(this::follow, LOG);
+      inspector.start(this::step, LOG);
     }
   }
 
   @GuardedBy("this")
   private void listWithin(long nanos) {
-    long time = System.nanoTime() + nanos;
+    long time = scheduler.nanoTime() + nanos;
     nextListing = time - nextListing < 0 ? time : nextListing;
     inspector.signal();
   }
@@ -219,7 +231,7 @@ public final class ContainerWatcher
       if (!isConnected) {
         return WorkerThread.NEVER;
       }
-      long now = System.nanoTime();
+      long now = scheduler.nanoTime();
       if (now - nextHealthReport >= 0 && listFailure.isEmpty()) {
         registry.reportHealth();
         nextHealthReport = now + HEALTH_NANOS;

@@ -1,6 +1,7 @@
 package io.github.serfhandler.exec;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.schedule.DaemonThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -366,9 +367,7 @@ public class ProgramRunner {
       writeAll(process, input);
       return;
     }
-    Thread thread = new Thread(() -> writeAll(process, input), "program-input");
-    thread.setDaemon(true);
-    thread.start();
+    DaemonThreads.create("program-input", () -> writeAll(process, input)).start();
   }
 
   private static void writeAll(Process process, byte[] input) {

@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the latest state of a component to disk on a {@linkplain WorkerThread#shared shared
- * thread}, so that the component never waits for the disk. Thread-safe.
+ * Writes the latest state of a component to disk on a {@link WorkerThread}, so that the component
+ * never waits for the disk. Thread-safe.
  *
  * <p>There is no queue: all requests that arrive during a write cause one further write. Until
  * {@link #start}, as in a short-lived command, and after {@link #close}, callers write on their own
@@ -26,10 +26,9 @@ public final class BackgroundWriter implements AutoCloseable {
   /** The writers that are started and not yet closed. */
   private static final Set<BackgroundWriter> OPEN = ConcurrentHashMap.newKeySet();
 
-  private final String name;
   private final Runnable write;
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   /** Held during a write. */
   private final Object writing = new Object();
@@ -50,15 +49,15 @@ public final class BackgroundWriter implements AutoCloseable {
    *
    * @param write reads the current state and writes it; never runs concurrently with itself
    */
-  public BackgroundWriter(String name, Runnable write, System.Logger log) {
-    this.name = name;
+  public BackgroundWriter(WorkerThread worker, Runnable write, System.Logger log) {
+    this.worker = worker;
     this.write = write;
     this.log = log;
   }
 
   /** Makes later requests run in the background. Idempotent. */
   public void start() {
-    worker.start(name, this::step, log);
+    worker.start(this::step, log);
     if (isStarted()) {
       OPEN.add(this);
     }
@@ -164,7 +163,7 @@ public final class BackgroundWriter implements AutoCloseable {
     WorkerThread.closeAll(List.of(worker), timeout);
     OPEN.remove(this);
     if (worker.isAlive()) {
-      log.log(Level.WARNING, abandoned(name));
+      log.log(Level.WARNING, abandoned(worker.name()));
     } else {
       long unused = step();
     }
@@ -174,7 +173,7 @@ public final class BackgroundWriter implements AutoCloseable {
   public static void logAbandoned() {
     OPEN.stream()
         .filter(BackgroundWriter::isPending)
-        .forEach(one -> one.log.log(Level.WARNING, abandoned(one.name)));
+        .forEach(one -> one.log.log(Level.WARNING, abandoned(one.worker.name())));
   }
 
   private synchronized boolean isPending() {

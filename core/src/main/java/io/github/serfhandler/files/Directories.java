@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.schedule.DiskAccess;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -153,8 +154,7 @@ public final class Directories {
   static FileChannel openWithTimeout(Path file, Set<OpenOption> options, Duration timeout)
       throws IOException {
     FutureTask<FileChannel> opened = new FutureTask<>(() -> openHeld(file, options));
-    Thread thread = new Thread(opened, "open-file");
-    thread.setDaemon(true);
+    Thread thread = DaemonThreads.create("open-file", opened);
     try {
       thread.start();
     } catch (OutOfMemoryError e) {

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.RateLimiter;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -42,28 +43,32 @@ public final class PeerMessages {
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.cluster");
 
+  private final Scheduler scheduler;
   private final BiConsumer<List<Member>, byte[]> transport;
   private final Predicate<Node> isPeer;
   private final Map<String, BiConsumer<String, JsonValue>> receivers = new ConcurrentHashMap<>();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
   /** Confined to the thread that receives messages. */
-  private final RateLimiter reading =
-      RateLimiter.perSecond(READ_BYTES_PER_SECOND, Duration.ofSeconds(4), System.nanoTime());
+  private final RateLimiter reading;
 
   /**
    * Creates a channel that knows no members yet.
    *
    * @param isPeer returns whether a member may understand these messages
    */
-  public PeerMessages(BiConsumer<List<Member>, byte[]> transport, Predicate<Node> isPeer) {
+  public PeerMessages(
+      Scheduler scheduler, BiConsumer<List<Member>, byte[]> transport, Predicate<Node> isPeer) {
+    this.scheduler = scheduler;
+    this.reading =
+        RateLimiter.perSecond(READ_BYTES_PER_SECOND, Duration.ofSeconds(4), scheduler.nanoTime());
     this.transport = transport;
     this.isPeer = isPeer;
   }
 
   /** Returns a channel without peers, for a process that exchanges no direct messages. */
   public static PeerMessages none() {
-    return new PeerMessages((members, message) -> {}, node -> false);
+    return new PeerMessages(Scheduler.SYSTEM, (members, message) -> {}, node -> false);
   }
 
   /** Updates the members. */
@@ -113,7 +118,7 @@ public final class PeerMessages {
     if (payload.length < start || !Arrays.equals(payload, 0, start, PREFIX, 0, start)) {
       return false;
     }
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (payload.length <= MAX_BYTES && reading.waitAt(now) == 0) {
       reading.add(payload.length + MESSAGE_OVERHEAD, now);
       try {

@@ -7,6 +7,8 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.OpenConnections;
@@ -33,6 +35,7 @@ public final class ConnectionMonitor {
   /** A reload of the settings keeps the closer of each file whose socket is unchanged. */
   private record Key(Path file, Path socket) {}
 
+  private final Scheduler scheduler;
   private final System.Logger log;
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private volatile List<Tracked<Optional<Problem>>> problems = List.of();
@@ -41,7 +44,8 @@ public final class ConnectionMonitor {
   /** The files of nginx, and of an HAProxy without a socket. */
   private volatile List<Renderer> withoutSocket = List.of();
 
-  public ConnectionMonitor(System.Logger log) {
+  public ConnectionMonitor(Scheduler scheduler, System.Logger log) {
+    this.scheduler = scheduler;
     this.log = log;
   }
 
@@ -67,11 +71,10 @@ public final class ConnectionMonitor {
 
   private Tracked<Optional<Problem>> start(Path file, ConnectionCloser closer) {
     Tracked<Optional<Problem>> problem = new Tracked<>(Optional.empty());
-    WorkerThread worker = WorkerThread.shared();
+    WorkerThread worker = scheduler.worker(Activity.CONNECTIONS);
     workers.add(worker);
     closer.worker = worker;
-    worker.startWithoutDisk(
-        "connections",
+    worker.start(
         () -> {
           ConnectionCloser.Step step = worker.interruptibly(closer::step);
           step.done().forEach(line -> log.log(Level.INFO, file + ": " + line));

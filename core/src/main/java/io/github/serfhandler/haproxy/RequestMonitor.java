@@ -5,6 +5,8 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -33,6 +35,7 @@ public final class RequestMonitor {
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
+  private final Scheduler scheduler;
   private volatile Map<Path, HaproxyUpdater> updaters = Map.of();
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
@@ -43,7 +46,8 @@ public final class RequestMonitor {
   private volatile Runnable onEjections = () -> {};
   private volatile Map<String, Set<InetSocketAddress>> ejected = Map.of();
 
-  public RequestMonitor(System.Logger log) {
+  public RequestMonitor(Scheduler scheduler, System.Logger log) {
+    this.scheduler = scheduler;
     this.log = log;
   }
 
@@ -68,10 +72,9 @@ public final class RequestMonitor {
     updateEjections();
     updaters.forEach(
         (file, updater) -> {
-          WorkerThread worker = WorkerThread.shared();
+          WorkerThread worker = scheduler.worker(Activity.REQUESTS);
           workers.add(worker);
-          worker.startWithoutDisk(
-              "requests", () -> worker.interruptibly(() -> poll(file, updater, suspects)), log);
+          worker.start(() -> worker.interruptibly(() -> poll(file, updater, suspects)), log);
         });
   }
 
@@ -133,18 +136,18 @@ public final class RequestMonitor {
       return List.of();
     }
     polls.track();
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     return services().flatMap(one -> one.failoverProblem(targets::contains, now).stream()).toList();
   }
 
   /** Returns whether successful requests show that a problem of an earlier process has ended. */
   public boolean disproves(Problem saved) {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     return services().anyMatch(service -> service.disproves(saved, now));
   }
 
   private synchronized void updateEjections() {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     List<ServiceTraffic> sampled =
         updaters.values().stream()
             .flatMap(updater -> updater.requests.sampledTraffic().stream())

@@ -6,8 +6,10 @@ import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
@@ -15,7 +17,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -58,8 +59,8 @@ public final class History implements AutoCloseable {
     void find(Consumer<Change> receiver) throws InterruptedException;
   }
 
-  private final InstantSource clock;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final Scheduler scheduler;
+  private final WorkerThread worker;
   private final Queue<Finder> finders = new LinkedBlockingQueue<>(MAX_WAITING);
   private final AtomicLong dropped = new AtomicLong();
   private volatile @Nullable Path confDir;
@@ -78,11 +79,12 @@ public final class History implements AutoCloseable {
   private long ranAt;
   private long touchAt;
 
-  /** The {@link System#nanoTime} at which the queued work starts; null if it is not planned. */
+  /** The {@link Scheduler#nanoTime} at which the queued work starts; null if it is not planned. */
   private @Nullable Long startAt;
 
-  public History(InstantSource clock) {
-    this.clock = clock;
+  public History(Scheduler scheduler) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.HISTORY);
   }
 
   /** Starts recording, or moves to another directory. Until then, changes are ignored. */
@@ -91,12 +93,12 @@ public final class History implements AutoCloseable {
       confDir = directory;
       long now = now();
       find(unused -> resume(directory, now));
-      worker.start("history", this::step, LOG);
+      worker.start(this::step, LOG);
     }
   }
 
   long now() {
-    return clock.millis();
+    return scheduler.clock().millis();
   }
 
   /** Records a change that happens now. Does not block. */
@@ -150,8 +152,8 @@ public final class History implements AutoCloseable {
 
   private long step() throws InterruptedException {
     if (!finders.isEmpty()) {
-      startAt = startAt == null ? System.nanoTime() + ReactiveWorker.DELAY.toNanos() : startAt;
-      long wait = startAt - System.nanoTime();
+      startAt = startAt == null ? scheduler.nanoTime() + ReactiveWorker.DELAY.toNanos() : startAt;
+      long wait = startAt - scheduler.nanoTime();
       if (wait > 0) {
         return wait;
       }

@@ -93,10 +93,6 @@ public final class HttpServer implements AutoCloseable {
       int maxConnections,
       Duration timeout,
       Optional<SSLContext> tls) {
-    /** Creates options for plain HTTP with the default limits. */
-    public Options(InetSocketAddress address, Optional<String> token, int maxBodyBytes) {
-      this(address, token, maxBodyBytes, MAX_CONNECTIONS, TIMEOUT, Optional.empty());
-    }
 
     /** Hides the token. */
     @Override

@@ -1,6 +1,7 @@
 package io.github.serfhandler.memberlist;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.util.SocketTable;
 import io.github.serfhandler.util.TimedExchange;
 import java.io.EOFException;
@@ -49,7 +50,7 @@ public final class MemberPorts implements AutoCloseable {
           30,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          MemberPorts::thread,
+          DaemonThreads.named("direct-messages-tcp"),
           new ThreadPoolExecutor.DiscardPolicy()); // Tasks submitted after close() are discarded.
 
   @GuardedBy("this")
@@ -61,12 +62,6 @@ public final class MemberPorts implements AutoCloseable {
   public MemberPorts(Logger log) {
     this.log = log;
     connections.allowCoreThreadTimeOut(true);
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "direct-messages-tcp");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /**

@@ -79,8 +79,8 @@ public final class SerfKey {
   private volatile @Nullable Path leftover;
 
   /** Creates an instance that knows no key yet. */
-  public SerfKey() {
-    this(MemberPorts::ping, System::nanoTime);
+  public SerfKey(LongSupplier nanoTime) {
+    this(MemberPorts::ping, nanoTime);
   }
 
   SerfKey(Ping ping, LongSupplier nanoTime) {

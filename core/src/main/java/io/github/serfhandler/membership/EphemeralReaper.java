@@ -18,7 +18,9 @@ import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.memberlist.SerfPing;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
@@ -58,6 +60,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
   /** A witness that has just failed explains fewer consecutive failures than this. */
   private static final int LASTING_FAILURES = 3;
 
+  private final Scheduler scheduler;
   private final MemberSurvey.Memory memory;
   private final Supplier<SerfClient> clients;
   private final Supplier<Keyring> keyring;
@@ -65,7 +68,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
   private final Duration delay;
   private final Logger log;
   private final boolean remembersEphemeral;
-  private final ReactiveWorker worker = new ReactiveWorker();
+  private final ReactiveWorker worker;
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
@@ -80,12 +83,15 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
 
   /** Creates a reaper, whose task starts when an ephemeral node is known. */
   public EphemeralReaper(
+      Scheduler scheduler,
       MemberSurvey.Memory memory,
       Supplier<SerfClient> clients,
       Supplier<Keyring> keyring,
       GossipBudget budget,
       Duration delay,
       Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.reactiveWorker(Activity.REAPER, ReactiveWorker.DELAY);
     this.memory = memory;
     this.clients = clients;
     this.keyring = keyring;
@@ -111,7 +117,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
       return;
     }
     if (!worker.isStarted() && (remembersEphemeral || hasEphemeralPeer(next))) {
-      worker.start("reaper", this::step, log);
+      worker.start(this::step, log);
     }
     worker.signal();
   }
@@ -139,10 +145,10 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
     long wait =
         planned == null
             ? 1 + ThreadLocalRandom.current().nextLong(2 * delay.toNanos() / CHECKS_PER_DELAY)
-            : planned - System.nanoTime();
+            : planned - scheduler.nanoTime();
     wait = wait > 0 ? wait : budget.tryAcquire(Priority.BACKGROUND, MESSAGES);
     if (wait > 0) {
-      attemptAt = System.nanoTime() + wait;
+      attemptAt = scheduler.nanoTime() + wait;
       return wait;
     }
     // The choice is random, so that nodes which act at the same time remove different members.
@@ -191,7 +197,7 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
         new HashSet<>(
             new Absences(known)
                 .expired(
-                    System.currentTimeMillis() - delay.toMillis(),
+                    scheduler.clock().millis() - delay.toMillis(),
                     catalog.node(current.self()).filter(Node::isEphemeral).isPresent()));
     // These nodes may still serve requests, although gossip does not reach them.
     current.allZones().retained().forEach(one -> expired.remove(one.instance().node()));

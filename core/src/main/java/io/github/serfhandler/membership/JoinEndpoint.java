@@ -12,13 +12,13 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.memberlist.SerfPing;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.RateLimiter;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -64,9 +64,9 @@ public final class JoinEndpoint {
 
   private record Members(Member self, List<Member> all) {}
 
+  private final Scheduler scheduler;
   private final Supplier<Keyring> keyring;
   private final BiFunction<String, List<Member>, Optional<Member>> absent;
-  private final Clock clock;
   private final Listener listener;
   private final Logger log;
 
@@ -88,16 +88,16 @@ public final class JoinEndpoint {
    * @param absent finds a member that the Serf agent does not list; see {@link NamesakeFinder#find}
    */
   public JoinEndpoint(
+      Scheduler scheduler,
       Supplier<Keyring> keyring,
       BiFunction<String, List<Member>, Optional<Member>> absent,
       Listener listener,
-      Clock clock,
       Logger log) {
+    this.scheduler = scheduler;
     this.listener = listener;
-    this.logLimit = RateLimiter.every(LOG_INTERVAL.toNanos(), LOG_BURST, 0, System.nanoTime());
+    this.logLimit = RateLimiter.every(LOG_INTERVAL.toNanos(), LOG_BURST, 0, scheduler.nanoTime());
     this.absent = absent;
     this.keyring = keyring;
-    this.clock = clock;
     this.log = log;
   }
 
@@ -128,14 +128,14 @@ public final class JoinEndpoint {
             Arrays.copyOfRange(request, header.length, request.length),
             content ->
                 respond(content, JoinToken.expiryOf(header), keys, client)
-                    .put("time", clock.instant().getEpochSecond())
+                    .put("time", scheduler.clock().instant().getEpochSecond())
                     .build()
                     .line());
   }
 
   private JsonObject.Builder respond(
       byte[] content, long expiry, Keyring keys, InetAddress client) {
-    long now = clock.instant().getEpochSecond();
+    long now = scheduler.clock().instant().getEpochSecond();
     Members current = members;
     try {
       JsonValue request = JsonValue.parse(content);
@@ -201,7 +201,7 @@ public final class JoinEndpoint {
   }
 
   private synchronized JsonObject.Builder refuse(Refusal refusal, InetAddress client, String why) {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (logLimit.waitAt(now) > 0) {
       unlogged++;
     } else {

@@ -11,6 +11,8 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -52,11 +54,12 @@ public final class NodeRemovals implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
+  private final Scheduler scheduler;
   private final Supplier<SerfClient> clients;
   private final GossipBudget budget;
   private final Consumer<String> forget;
   private final Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   /** The {@code nanoTime} of each event whose node is not forgotten yet, by node name. */
   private final Map<String, Long> pending = new ConcurrentHashMap<>();
@@ -70,7 +73,13 @@ public final class NodeRemovals implements AutoCloseable {
    * @param forget removes a node from the known nodes
    */
   public NodeRemovals(
-      Supplier<SerfClient> clients, GossipBudget budget, Consumer<String> forget, Logger log) {
+      Scheduler scheduler,
+      Supplier<SerfClient> clients,
+      GossipBudget budget,
+      Consumer<String> forget,
+      Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.NODE_REMOVALS);
     this.clients = clients;
     this.budget = budget;
     this.forget = forget;
@@ -104,10 +113,10 @@ public final class NodeRemovals implements AutoCloseable {
           .lines()
           .forEach(
               name -> {
-                pending.put(name, System.nanoTime());
+                pending.put(name, scheduler.nanoTime());
                 running.remove(name);
               });
-      worker.start("node-removals", this::step, log);
+      worker.start(this::step, log);
       worker.signal();
     }
   }
@@ -129,7 +138,7 @@ public final class NodeRemovals implements AutoCloseable {
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot remove a node yet: " + e.getMessage());
     }
-    pending.values().removeIf(since -> System.nanoTime() - since > MAX_WAIT.toNanos());
+    pending.values().removeIf(since -> scheduler.nanoTime() - since > MAX_WAIT.toNanos());
     running.retainAll(pending.keySet());
     return 0;
   }

@@ -11,7 +11,9 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.memberlist.SerfPing;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
@@ -57,12 +59,13 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
 
   private static final int MAX_TRIED = 3;
 
+  private final Scheduler scheduler;
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
   private final Optional<Supplier<Keyring>> keyring;
   private final GossipBudget budget;
   private final Logger log;
-  private final ReactiveWorker worker = new ReactiveWorker();
+  private final ReactiveWorker worker;
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
@@ -70,7 +73,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   // Confined to the worker thread.
   private final Map<String, Long> triedAt = new HashMap<>();
   private final Map<String, Long> leavingSince = new HashMap<>();
-  private long earliest = System.nanoTime();
+  private long earliest;
 
   /** When this daemon has its next round; null if it needs none. */
   private @Nullable Long due;
@@ -83,11 +86,15 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
    * @param keyring the gossip keys; without them, an open port counts as the member's response
    */
   public Reconnector(
+      Scheduler scheduler,
       Supplier<KnownNodes> known,
       Supplier<SerfClient> clients,
       Optional<Supplier<Keyring>> keyring,
       GossipBudget budget,
       Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.reactiveWorker(Activity.RECONNECT, ReactiveWorker.DELAY);
+    this.earliest = scheduler.nanoTime();
     this.known = known;
     this.clients = clients;
     this.keyring = keyring;
@@ -105,14 +112,14 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
     boolean isSame = KnownNodes.hasSameMembers(snapshot, next);
     snapshot = next;
     if (!isSame && (worker.isStarted() || next.catalog().alive() < next.catalog().nodes().size())) {
-      worker.start("reconnect", this::step, log);
+      worker.start(this::step, log);
       worker.signal();
     }
   }
 
   private long step() throws InterruptedException {
     Snapshot current = snapshot;
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     List<String> leaving = current == null ? List.of() : leaving(current);
     leavingSince.keySet().retainAll(leaving);
     leaving.forEach(name -> leavingSince.putIfAbsent(name, now));
@@ -129,7 +136,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
     // The trials are independent, so they can be drawn again for the current number of daemons.
     long firstTrial = due == null ? Math.max(0, earliest - now) : (due - now) % INTERVAL_NANOS;
     due = now + firstTrial + INTERVAL_NANOS * skippedRounds(daemons(current));
-    return Math.max(0, due - System.nanoTime());
+    return Math.max(0, due - scheduler.nanoTime());
   }
 
   /** Draws in advance how many rounds this daemon leaves to the others, so that it can sleep. */
@@ -181,7 +188,7 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
   }
 
   private boolean join(String name, InetSocketAddress member) {
-    triedAt.put(name, System.nanoTime());
+    triedAt.put(name, scheduler.nanoTime());
     // The address may belong to another machine by now.
     if (keyring.isPresent()
         && !SerfPing.overUdp(member, name, keyring.get().get().primary(), TIMEOUT)) {

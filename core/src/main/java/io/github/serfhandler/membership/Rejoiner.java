@@ -9,9 +9,11 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.memberlist.RemoteMembers;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
@@ -68,20 +70,21 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   /** How often a node with a new address asks a member whether it has accepted that address. */
   private static final int MOVE_CHECKS = 10;
 
+  private final Scheduler scheduler;
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
   private final Supplier<Keyring> keyring;
   private final Supplier<List<JoinHost>> hosts;
   private final IdentityGuard guard;
   private final Logger log;
-  private final ReactiveWorker worker = new ReactiveWorker();
+  private final ReactiveWorker worker;
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
 
   // Confined to the worker thread.
   private final Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
-  private long due = System.nanoTime();
+  private long due;
   private final Backoff lookupBackoff = new Backoff(FIRST_DELAY, MAX_DELAY);
 
   /** Null while no lookup is needed. */
@@ -90,7 +93,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private int refusedClaims;
   private int moveChecks;
   private @Nullable InetSocketAddress movedTo;
-  private long nextMoveCheck = System.nanoTime();
+  private long nextMoveCheck;
 
   /**
    * Creates a rejoiner, whose thread starts with the first pass.
@@ -100,12 +103,17 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
    * @param hosts supplies the DNS names of the token with which this machine joined
    */
   public Rejoiner(
+      Scheduler scheduler,
       Supplier<KnownNodes> known,
       Supplier<SerfClient> clients,
       Supplier<Keyring> keyring,
       Supplier<List<JoinHost>> hosts,
       IdentityGuard guard,
       Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.reactiveWorker(Activity.REJOIN, ReactiveWorker.DELAY);
+    this.due = scheduler.nanoTime();
+    this.nextMoveCheck = scheduler.nanoTime();
     this.known = known;
     this.clients = clients;
     this.keyring = keyring;
@@ -125,7 +133,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     boolean isSame = KnownNodes.hasSameMembers(snapshot, next);
     snapshot = next;
     if (!isSame) {
-      worker.start("rejoin", this::step, log);
+      worker.start(this::step, log);
       worker.signal();
     }
   }
@@ -157,26 +165,26 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     if (!guard.isSettled(self) || (!isAlone && moveChecks > 0)) {
       Reactions.pollIn(FIRST_DELAY);
     }
-    if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - System.nanoTime() <= 0) {
+    if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - scheduler.nanoTime() <= 0) {
       checkMove(claim, alive);
     }
     if (!mayJoin || !needsLookup(nodes, alive)) {
       lookupBackoff.reset();
       nextLookup = null;
     } else if (nextLookup == null) {
-      nextLookup = System.nanoTime() + FIRST_DELAY.toNanos(); // The known addresses come first.
-    } else if (nextLookup - System.nanoTime() <= 0) {
+      nextLookup = scheduler.nanoTime() + FIRST_DELAY.toNanos(); // The known addresses come first.
+    } else if (nextLookup - scheduler.nanoTime() <= 0) {
       joinByName(claim, alive);
-      nextLookup = System.nanoTime() + lookupBackoff.nextWithJitter().toNanos() * alive.size();
+      nextLookup = scheduler.nanoTime() + lookupBackoff.nextWithJitter().toNanos() * alive.size();
     }
     if (nextLookup != null) {
-      Reactions.dueIn(nextLookup - System.nanoTime());
+      Reactions.dueIn(nextLookup - scheduler.nanoTime());
     }
     Map<String, InetSocketAddress> missing = new HashMap<>(nodes.addressesToRejoin());
     if (!mayJoin || missing.isEmpty()) {
       return reset();
     }
-    if (due - System.nanoTime() <= 0) {
+    if (due - scheduler.nanoTime() <= 0) {
       // If this node has received another node's address, the two may have swapped addresses.
       missing.replaceAll((name, address) -> address.equals(own) ? former : address);
       missing.values().removeIf(own::equals);
@@ -190,9 +198,9 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
           isWaiting
               ? FIRST_DELAY
               : backoff.nextWithJitter().multipliedBy(1 + alive.size() / MEMBERS_PER_DELAY);
-      due = System.nanoTime() + delay.toNanos();
+      due = scheduler.nanoTime() + delay.toNanos();
     }
-    return Math.max(0, due - System.nanoTime());
+    return Math.max(0, due - scheduler.nanoTime());
   }
 
   static boolean needsLookup(KnownNodes known, List<Member> alive) {
@@ -207,7 +215,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       return;
     }
     // The original token may have expired, but the gossip key is all that a new one needs.
-    Clock clock = Clock.systemUTC();
+    Clock clock = scheduler.clock();
     JoinToken token =
         JoinToken.issue(
             claim.keyring(),
@@ -225,7 +233,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private long reset() {
     backoff.reset();
     refusedClaims = 0;
-    due = System.nanoTime();
+    due = scheduler.nanoTime();
     return WorkerThread.NEVER;
   }
 
@@ -253,7 +261,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     } catch (IOException e) {
       log.log(Level.DEBUG, "cannot read the members at " + Addresses.text(peer) + ": " + e);
     }
-    nextMoveCheck = System.nanoTime() + FIRST_DELAY.toNanos();
+    nextMoveCheck = scheduler.nanoTime() + FIRST_DELAY.toNanos();
   }
 
   /** Joins a few of the nodes; false if one of them lists this node's name at another address. */

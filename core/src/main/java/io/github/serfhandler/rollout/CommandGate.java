@@ -5,6 +5,8 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import java.time.Duration;
@@ -25,11 +27,16 @@ final class CommandGate implements AutoCloseable {
 
   private record Run(int batch, WorkerThread worker, CompletableFuture<ProgramResult> result) {}
 
+  private final Scheduler scheduler;
   private final RolloutCoordinator.Options options;
   private final RolloutCoordinator.Observer observer;
   private volatile @Nullable Run run;
 
-  CommandGate(RolloutCoordinator.Options options, RolloutCoordinator.Observer observer) {
+  CommandGate(
+      Scheduler scheduler,
+      RolloutCoordinator.Options options,
+      RolloutCoordinator.Observer observer) {
+    this.scheduler = scheduler;
     this.options = options;
     this.observer = observer;
   }
@@ -97,10 +104,9 @@ final class CommandGate implements AutoCloseable {
         .collect(Collectors.joining(" "));
   }
 
-  private static Run start(int batch, Program command) {
-    Run run = new Run(batch, new WorkerThread(), new CompletableFuture<>());
+  private Run start(int batch, Program command) {
+    Run run = new Run(batch, scheduler.worker(Activity.VERIFY), new CompletableFuture<>());
     run.worker.startInterruptible(
-        "verify",
         () -> {
           try {
             run.result.complete(new ProgramRunner().run(command, ProgramRunner.NO_INPUT));

@@ -17,12 +17,13 @@ import io.github.serfhandler.rollout.BatchResponse.State;
 import io.github.serfhandler.rollout.NodeEffects.Observation;
 import io.github.serfhandler.rollout.RolloutParticipant.Action;
 import io.github.serfhandler.rollout.RolloutParticipant.Effects;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.MetricSink;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,7 +36,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -60,13 +60,12 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   /** How long fetched content is kept after the last message about it. */
   private static final long KEEP_NANOS = RolloutParticipant.PUBLISHER_TIMEOUT.toNanos();
 
+  private final Scheduler scheduler;
   private final Replica replica;
   private final NodeEffects effects;
-  private final Clock clock;
-  private final LongSupplier nanoTime;
   private final long stagesFrom;
   private final Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   @GuardedBy("this")
   private final Map<Key, KeyRollout> keys = new HashMap<>();
@@ -86,21 +85,15 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
    *
    * @param stagingDelay how long a node that requires signatures stages no version, because it may
    *     not yet know which versions were rolled back; see {@link RollbackMarker}
-   * @param nanoTime a time source like {@link System#nanoTime}
    */
   public NodeRollouts(
-      Replica replica,
-      NodeEffects effects,
-      Duration stagingDelay,
-      Clock clock,
-      LongSupplier nanoTime,
-      Logger log)
+      Scheduler scheduler, Replica replica, NodeEffects effects, Duration stagingDelay, Logger log)
       throws InterruptedException {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.NODE_ROLLOUTS);
     this.replica = replica;
     this.effects = effects;
-    this.clock = clock;
-    this.nanoTime = nanoTime;
-    this.stagesFrom = nanoTime.getAsLong() + stagingDelay.toNanos();
+    this.stagesFrom = scheduler.nanoTime() + stagingDelay.toNanos();
     this.log = log;
     synchronized (this) {
       for (Map.Entry<Key, StagedVersion> staged : replica.store().staged().entrySet()) {
@@ -109,27 +102,27 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       // Roll back before files are rendered from the version and programs are started with them.
       for (KeyRollout known : keys.values()) {
         RolloutParticipant participant = known.participant;
-        if (participant.due(nanoTime.getAsLong()) == Action.ROLL_BACK) {
+        if (participant.due(scheduler.nanoTime()) == Action.ROLL_BACK) {
           rollBackTogether(known.key, participant.reason(), "");
         }
       }
       // Content left behind by an earlier process or by a command.
       for (Key key : replica.store().offered()) {
-        rollout(key).offeredAt = nanoTime.getAsLong();
+        rollout(key).offeredAt = scheduler.nanoTime();
       }
     }
   }
 
   /** Starts the thread. */
   public void start() {
-    worker.start("node-rollouts", this::step, log);
+    worker.start(this::step, log);
   }
 
   @GuardedBy("this")
   private void restore(Key key, StagedVersion staged) {
     KeyRollout known = rollout(key);
-    long now = nanoTime.getAsLong();
-    long silent = Math.max(0, clock.millis() - replica.store().stagedTouchMillis(key));
+    long now = scheduler.nanoTime();
+    long silent = Math.max(0, scheduler.clock().millis() - replica.store().stagedTouchMillis(key));
     known.heardAt = now - Duration.ofMillis(silent).toNanos();
     known.participant.restore(staged, known.heardAt, now);
     if (known.participant.isStaged() || known.participant.isRollingBack(now)) {
@@ -181,7 +174,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       return query;
     }
     KeyRollout set = rollout(query.key());
-    set.offeredAt = nanoTime.getAsLong();
+    set.offeredAt = scheduler.nanoTime();
     Optional<JsonObject> kept = replica.store().content(query.key(), query.version());
     if (kept.isEmpty() && query.content().isEmpty()) {
       return query;
@@ -288,9 +281,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       return unstaged(State.BUSY, position, other);
     }
     known.progress = query.updatedNodes() > 0 ? query.progress() : null;
-    known.heardAt = nanoTime.getAsLong();
+    known.heardAt = scheduler.nanoTime();
     if (query.mustFetchContent()) {
-      known.offeredAt = nanoTime.getAsLong();
+      known.offeredAt = scheduler.nanoTime();
     }
     BatchResponse answer;
     if (query.mustFetchContent() && known.participant.needsContent(query, published)) {
@@ -309,7 +302,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         && answer != null
         && answer.state() == State.READY
         && !answer.isNew()) {
-      known.accept(query.progress(), nanoTime.getAsLong());
+      known.accept(query.progress(), scheduler.nanoTime());
     }
     if (answer != null && answer.state() == State.LENT && known.change != null) {
       return answer.with(known.change.evidence(isDelivered(query.key())));
@@ -327,7 +320,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     if (!isInitialQuery(query)) {
       return "";
     }
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     for (KeyRollout known : keys.values()) {
       Key key = known.key;
       if (!key.product().equals(query.key().product())) {
@@ -364,10 +357,10 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       throws InterruptedException {
     Action action =
         known.participant.onQuery(
-            query, published, position, known.rejection(replica, query), nanoTime.getAsLong());
+            query, published, position, known.rejection(replica, query), scheduler.nanoTime());
     if (action == Action.TAKE
         && replica.requiresSignature()
-        && nanoTime.getAsLong() - stagesFrom < 0) {
+        && scheduler.nanoTime() - stagesFrom < 0) {
       String reason = "the node has just started and is still syncing with other nodes";
       return unstaged(State.FETCHING, position, reason);
     }
@@ -382,7 +375,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     if (known.participant.isStaged()) {
       replica.store().touchStaged(query.key());
     }
-    return known.participant.answer(query, published, nanoTime.getAsLong());
+    return known.participant.answer(query, published, scheduler.nanoTime());
   }
 
   /** Starts fetching the content. The publisher repeats its query until the content has arrived. */
@@ -426,7 +419,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       known.change = change;
       known.end = ""; // The rollback was only an experiment.
 
-      known.participant.onStaged(query, together.size() > 1, nanoTime.getAsLong());
+      known.participant.onStaged(query, together.size() > 1, scheduler.nanoTime());
       log.log(
           Level.INFO,
           "staged %s %s in batch %d of a rolling update started on %s"
@@ -481,10 +474,10 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         known.change.undone();
       }
       known.storeProblem = "";
-      known.participant.onRolledBack(nanoTime.getAsLong());
+      known.participant.onRolledBack(scheduler.nanoTime());
       String reason = known.participant.reason();
       known.failure = reason;
-      known.failedAt = nanoTime.getAsLong();
+      known.failedAt = scheduler.nanoTime();
       failures.addAndGet(reason.isEmpty() ? 0 : 1);
       if (staged != null && !reason.isEmpty()) {
         history.accept(
@@ -515,7 +508,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     List<Problem> found = new ArrayList<>();
     observeAll();
     for (KeyRollout known : keys.values()) {
-      if (known.offeredAt != null && nanoTime.getAsLong() - known.offeredAt >= KEEP_NANOS) {
+      if (known.offeredAt != null && scheduler.nanoTime() - known.offeredAt >= KEEP_NANOS) {
         known.offeredAt = null;
         withdraw(known.key);
       }
@@ -524,11 +517,11 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         continue;
       }
 
-      known.recordEnd(nanoTime.getAsLong(), history);
+      known.recordEnd(scheduler.nanoTime(), history);
       if (known.progress != null) {
         heard.add(known.progress.at(known.participant.nodeState(known.progress.version())));
       }
-      known.addProblems(nanoTime.getAsLong(), found);
+      known.addProblems(scheduler.nanoTime(), found);
       isBusy |= !known.isOver();
     }
     progress.set(List.copyOf(heard));
@@ -549,7 +542,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     Map<String, String> pendingWork = new HashMap<>(); // By product.
     for (KeyRollout known : keys.values()) {
       if (!known.isOver()) {
-        known.forget(published(known.key), nanoTime.getAsLong());
+        known.forget(published(known.key), scheduler.nanoTime());
       }
       if (known.change != null) {
         known.change.pendingWork().ifPresent(work -> pendingWork.put(known.key.product(), work));
@@ -572,7 +565,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   @GuardedBy("this")
   private Action react(KeyRollout known, NodeEffects.Change change, Observation seen)
       throws InterruptedException {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     if (known.participant.observe(seen, now) == Action.ROLL_BACK) {
       rollBackTogether(known.key, seen.reason(), seen.service());
       return Action.ROLL_BACK;

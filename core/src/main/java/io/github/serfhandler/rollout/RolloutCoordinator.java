@@ -28,6 +28,7 @@ import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.rollout.Rollout.Kind;
 import io.github.serfhandler.rollout.Rollout.Member;
 import io.github.serfhandler.rollout.Rollout.Step;
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -126,9 +127,12 @@ public final class RolloutCoordinator {
     /** Publishes an update that fits into a message. */
     void publish(Update update);
 
-    /** Returns the time as {@link System#nanoTime}. */
+    /** Returns the source of time and workers. */
+    Scheduler scheduler();
+
+    /** Returns the monotonic time. */
     default long nanoTime() {
-      return System.nanoTime();
+      return scheduler().nanoTime();
     }
 
     /**
@@ -139,11 +143,17 @@ public final class RolloutCoordinator {
      * @param offers see {@link #offer}
      */
     static Host of(
+        Scheduler scheduler,
         SerfClient client,
         UnaryOperator<Catalog> services,
         Function<Catalog, Set<String>> serfOnly,
         Offers offers) {
       return new Host() {
+        @Override
+        public Scheduler scheduler() {
+          return scheduler;
+        }
+
         @Override
         public AgentStats stats() {
           return client.stats();
@@ -290,7 +300,7 @@ public final class RolloutCoordinator {
     this.balancers = new LoadBalancers(host, publisher, options.accepted());
     this.requestGate = new RequestGate(balancers, options);
     this.reachabilityGate = new ReachabilityGate(host, options, balancers);
-    this.commandGate = new CommandGate(options, observer);
+    this.commandGate = new CommandGate(host.scheduler(), options, observer);
     this.update = update;
     this.next = next;
     this.rollout = next.get();

@@ -17,8 +17,11 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.util.Names;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -104,7 +107,7 @@ public final class RolloutQueue implements AutoCloseable {
   private final RolloutCoordinator.Options options;
   private final Duration debounce;
   private final Replica replica;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   @GuardedBy("this")
   private final Map<Key, QueuedUpdate> waiting = new LinkedHashMap<>();
@@ -141,10 +144,12 @@ public final class RolloutQueue implements AutoCloseable {
    * @param debounce how long the first change waits for others, which a source may report singly
    */
   public RolloutQueue(
+      Scheduler scheduler,
       RolloutCoordinator.Host host,
       RolloutCoordinator.Options options,
       Duration debounce,
       Replica replica) {
+    this.worker = scheduler.worker(Activity.ROLLOUTS);
     this.host = host;
     this.options = options;
     this.debounce = debounce;
@@ -153,7 +158,7 @@ public final class RolloutQueue implements AutoCloseable {
 
   /** Starts the thread. */
   public void start(System.Logger log) {
-    worker.start("rollouts", this::step, log);
+    worker.start(this::step, log);
   }
 
   /**

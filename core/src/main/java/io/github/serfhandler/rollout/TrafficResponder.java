@@ -1,6 +1,7 @@
 package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.haproxy.RequestMonitor;
+import io.github.serfhandler.schedule.Scheduler;
 import java.util.Set;
 
 /**
@@ -8,16 +9,18 @@ import java.util.Set;
  * Thread-safe.
  */
 public final class TrafficResponder {
+  private final Scheduler scheduler;
   private final RequestMonitor monitor;
   private final UpdateWatches watches = new UpdateWatches();
 
-  public TrafficResponder(RequestMonitor monitor) {
+  public TrafficResponder(Scheduler scheduler, RequestMonitor monitor) {
+    this.scheduler = scheduler;
     this.monitor = monitor;
   }
 
   /** Adds to a response about the reachability of some nodes whether HAProxy has had requests. */
   public byte[] markObserver(byte[] response, Set<String> nodes) {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     byte[] marked =
         monitor.services().anyMatch(service -> service.isObservedOn(nodes, now))
             ? RequestQuery.markObserver(response, RequestQuery.NAME)
@@ -31,12 +34,12 @@ public final class TrafficResponder {
   public byte[] report(TrafficQuery query) {
     return !monitor.hasBalancers()
         ? new byte[0]
-        : watches.report(query, monitor.services().toList(), System.nanoTime()).payload();
+        : watches.report(query, monitor.services().toList(), scheduler.nanoTime()).payload();
   }
 
   /** Returns the response to a coordinator of an earlier release. */
   public byte[] answer(RequestQuery query) {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     return RequestReport.payload(
         monitor
             .services()

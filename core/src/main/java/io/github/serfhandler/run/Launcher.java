@@ -2,6 +2,7 @@ package io.github.serfhandler.run;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.github.serfhandler.schedule.DaemonThreads;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -77,9 +78,7 @@ public final class Launcher {
     Optional<String> pipe = property("signals");
     if (pipe.isPresent()) {
       InputStream in = new FileInputStream(pipe.get());
-      Thread thread = new Thread(() -> relay(in, receiver), "signal-relay");
-      thread.setDaemon(true);
-      thread.start();
+      DaemonThreads.create("signal-relay", () -> relay(in, receiver)).start();
     }
     return pipe.isPresent();
   }

@@ -16,6 +16,7 @@ import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.FileEvents;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.util.Names;
 import java.io.File;
@@ -46,6 +47,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   /** How long the failure of an exited process is shown. */
   private static final long FAILURE_MILLIS = Duration.ofMinutes(10).toMillis();
 
+  private final Scheduler scheduler;
   private final Path confDir;
   private final Path folder;
   private final FileStore store;
@@ -53,13 +55,15 @@ public final class SupervisedPrograms implements KeyWatchers {
   private final Set<String> rollingKeys = new HashSet<>();
   private final Trigger changes = new Trigger();
   private Map<Path, Report> reports = Map.of();
-  private long readAt = System.nanoTime() - CACHE_NANOS;
+  private long readAt;
   private @Nullable Snapshot snapshot;
   private boolean isWritten;
   private boolean isPaused;
 
   /** Creates the object without any I/O. */
-  public SupervisedPrograms(Path confDir, FileStore store, System.Logger log) {
+  public SupervisedPrograms(Scheduler scheduler, Path confDir, FileStore store, System.Logger log) {
+    this.scheduler = scheduler;
+    this.readAt = scheduler.nanoTime() - CACHE_NANOS;
     this.confDir = confDir;
     this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
     this.store = store;
@@ -144,7 +148,7 @@ public final class SupervisedPrograms implements KeyWatchers {
    */
   public synchronized List<Problem> problems() {
     FileEvents.trackEntries(folder);
-    readAt = System.nanoTime() - CACHE_NANOS; // The cache may be older than the event.
+    readAt = scheduler.nanoTime() - CACHE_NANOS; // The cache may be older than the event.
 
     Stream<Problem> memory =
         reports().stream()
@@ -180,7 +184,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   }
 
   private synchronized List<Report> reports() {
-    if (System.nanoTime() - readAt >= CACHE_NANOS) {
+    if (scheduler.nanoTime() - readAt >= CACHE_NANOS) {
       Map<Path, Report> found = new TreeMap<>();
       for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
         if (file.length() > 0) {
@@ -188,7 +192,7 @@ public final class SupervisedPrograms implements KeyWatchers {
         }
       }
       reports = found;
-      readAt = System.nanoTime();
+      readAt = scheduler.nanoTime();
     }
     return List.copyOf(reports.values());
   }

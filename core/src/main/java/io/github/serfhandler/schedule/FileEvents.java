@@ -429,11 +429,8 @@ public final class FileEvents {
   private static synchronized WatchService service() throws IOException {
     if (service == null) {
       WatchService opened = FileSystems.getDefault().newWatchService();
-      new WorkerThread()
-          .start(
-              "file-events",
-              () -> dispatch(opened),
-              System.getLogger(FileEvents.class.getPackageName()));
+      new WorkerThread(Activity.FILE_EVENTS)
+          .start(() -> dispatch(opened), System.getLogger(FileEvents.class.getPackageName()));
       service = opened;
     }
     return service;

@@ -3,34 +3,30 @@ package io.github.serfhandler.schedule;
 import java.time.Duration;
 
 /**
- * A {@linkplain WorkerThread#shared shared worker} whose task also runs for the inputs and
- * deadlines that it tracks; see {@link Reactions}. The task may block. Thread-safe.
+ * A {@link WorkerThread} whose task also runs for the inputs and deadlines that it tracks; see
+ * {@link Reactions}. The task may block. Thread-safe.
  */
 public final class ReactiveWorker implements AutoCloseable {
   /** How long follow-up work waits after a change, so that messages and responses leave first. */
   public static final Duration DELAY = Duration.ofMillis(50);
 
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final Trigger signals = new Trigger();
   private final Duration delay;
 
-  /** Creates a worker that reacts after {@link #DELAY}. */
-  public ReactiveWorker() {
-    this(DELAY);
-  }
-
-  public ReactiveWorker(Duration delay) {
+  ReactiveWorker(WorkerThread worker, Duration delay) {
+    this.worker = worker;
     this.delay = delay;
   }
 
   /** See {@link WorkerThread#start}. */
-  public void start(String name, WorkerThread.Task task, System.Logger log) {
+  public void start(WorkerThread.Task task, System.Logger log) {
     if (isStarted()) {
       return;
     }
     Reactions reactions = new Reactions(System::nanoTime, delay, worker::signal);
     reactions.add(
-        name,
+        worker.name(),
         Duration.ZERO,
         () -> {
           signals.track();
@@ -40,7 +36,7 @@ public final class ReactiveWorker implements AutoCloseable {
             worker.close(); // Only closing interrupts a task.
           }
         });
-    worker.start(name, reactions::run, log);
+    worker.start(reactions::run, log);
   }
 
   public boolean isStarted() {

@@ -203,7 +203,7 @@ public final class SharedThreads {
         long wait = 0;
         try {
           thread.setName(job.title);
-          wait = WorkerThread.run(job.task, job.log);
+          wait = job.worker.run(job.task, job.log);
           thread.setName(name);
         } catch (InterruptedException e) {
           job.cancel(); // Only closing its worker interrupts a step.

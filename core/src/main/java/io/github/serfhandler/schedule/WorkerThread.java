@@ -4,15 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A daemon thread that runs a task repeatedly, whenever it is due or the thread is signalled.
- * Thread-safe.
+ * A daemon thread that runs a task repeatedly, whenever it is due or the thread is signalled. A
+ * {@link Scheduler} creates it. Thread-safe.
  *
  * <p>{@link #close} interrupts only code that runs in {@link #interruptibly}, because an interrupt
  * during a write would leave a partial file.
@@ -56,9 +53,9 @@ public final class WorkerThread implements AutoCloseable {
 
   private volatile SharedThreads.@Nullable Job shared;
 
-  private final boolean isShared;
+  private final Activity activity;
 
-  /** The threads of all {@linkplain #shared() shared} workers. They exit when none is left. */
+  /** The threads of all shared workers. They exit when none is left. */
   private static final class Housekeeping {
     private static final SharedThreads THREADS =
         new SharedThreads(
@@ -72,49 +69,13 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  /** Creates a worker whose thread is not started yet. */
-  public WorkerThread() {
-    this(/* isShared= */ false);
+  WorkerThread(Activity activity) {
+    this.activity = activity;
   }
 
-  private WorkerThread(boolean isShared) {
-    this.isShared = isShared;
-  }
-
-  /**
-   * Creates a worker that runs on the {@link SharedThreads} of this process. Use it for any task
-   * that is idle most of the time. A step may block, because it then gets a thread of its own.
-   */
-  public static WorkerThread shared() {
-    return new WorkerThread(/* isShared= */ true);
-  }
-
-  /**
-   * Returns an executor with one daemon thread, which exits after 30 s without a task. Tasks
-   * submitted after shutdown are discarded.
-   *
-   * @param maxTasks the capacity of the queue; further tasks are rejected
-   */
-  public static ThreadPoolExecutor executor(String name, int maxTasks) {
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            30,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(maxTasks),
-            task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            },
-            (task, full) -> {
-              if (!full.isShutdown()) {
-                throw new RejectedExecutionException();
-              }
-            });
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
+  /** Returns the name that the thread has while it runs the task. */
+  public String name() {
+    return activity.threadName;
   }
 
   /**
@@ -123,25 +84,20 @@ public final class WorkerThread implements AutoCloseable {
    *
    * @param log receives unexpected exceptions, after which the task runs again
    */
-  public synchronized void start(String name, Task task, System.Logger log) {
+  public synchronized void start(Task task, System.Logger log) {
     if (isStarted()) {
       return;
     }
-    if (!isShared) {
-      thread = startDaemon(name, () -> work(task, log));
+    if (activity.threads != Activity.Threads.SHARED) {
+      thread = startDaemon(name(), () -> work(task, log));
     } else if (!closed) {
-      Housekeeping.THREADS.add(name, this, task, log);
+      Housekeeping.THREADS.add(name(), this, task, log);
     }
   }
 
-  /** Like {@link #start}, for a task that must never wait for a disk; see {@link DiskAccess}. */
-  public void startWithoutDisk(String name, Task task, System.Logger log) {
-    start(name, () -> DiskAccess.forbidIn(task), log);
-  }
-
   /** Like {@link #start}, for a task that runs {@link #interruptibly} as a whole. */
-  public void startInterruptible(String name, Task task, System.Logger log) {
-    start(name, () -> interruptibly(task::run), log);
+  public void startInterruptible(Task task, System.Logger log) {
+    start(() -> interruptibly(task::run), log);
   }
 
   /** Returns whether {@link #start} has succeeded, even if the thread has ended since. */
@@ -150,8 +106,7 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   static Thread startDaemon(String name, Runnable work) {
-    Thread started = new Thread(null, work, name, STACK_BYTES);
-    started.setDaemon(true);
+    Thread started = DaemonThreads.create(name, work, STACK_BYTES);
     started.start();
     return started;
   }
@@ -213,9 +168,9 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  static long run(Task task, System.Logger log) throws InterruptedException {
+  long run(Task task, System.Logger log) throws InterruptedException {
     try {
-      return task.run();
+      return activity.disk == Activity.Disk.FORBIDDEN ? DiskAccess.forbidIn(task) : task.run();
       // For example, the JVM is out of memory or cannot create a thread.
     } catch (RuntimeException | Error e) {
       String what = "internal error in " + Thread.currentThread().getName() + "; retrying";

@@ -30,11 +30,6 @@ public final class TemplateRenderer implements Renderer {
   private final Tracked<List<String>> warnings = new Tracked<>(List.of());
   private volatile boolean secret = true;
 
-  /** Creates a renderer for a template that has no access to published configuration. */
-  public TemplateRenderer(Path template) {
-    this(template, PublishedConfig.none());
-  }
-
   /** Creates a renderer for a template that may read the given configuration. */
   public TemplateRenderer(Path template, PublishedConfig config) {
     this(template, config, TIMEOUT);

@@ -39,7 +39,12 @@ class ActiveStandbyGuardTest {
             catalog.nodes().stream().map(node -> node.with(one -> one.with(MARKED))).toList());
     now = now.plusSeconds(1);
     return guard
-        .pass(catalog, ProductSubscription.of(List.of("shop"), List.of()), now)
+        .pass(
+            catalog,
+            ProductSubscription.of(List.of("shop"), List.of()),
+            MassLossGuard.Own.UNKNOWN,
+            false,
+            now)
         .instances("shop", "db")
         .stream()
         .map(Instance::node)

@@ -313,7 +313,7 @@ class MassLossGuardCasesTest {
       String[] column = step.split("\\|", -1);
       Catalog catalog = Catalog.of(members(column[1].strip()));
       Instant now = START.plusSeconds(Long.parseLong(column[0].strip()));
-      View view = guard.pass(catalog, P, now);
+      View view = guard.pass(catalog, P, MassLossGuard.Own.UNKNOWN, false, now);
       assertThat(view.instances("p", "web").stream().map(Instance::node))
           .as("%s: %s", situation, step)
           .containsExactly(
@@ -322,7 +322,7 @@ class MassLossGuardCasesTest {
                   .toArray(String[]::new));
       // A new process that resumes from the saved state must get the same result.
       guard = new MassLossGuard(GuardSettings.DEFAULT, guard.state());
-      assertThat(guard.pass(catalog, P, now).products())
+      assertThat(guard.pass(catalog, P, MassLossGuard.Own.UNKNOWN, false, now).products())
           .as("again, %s: %s", situation, step)
           .isEqualTo(view.products());
     }

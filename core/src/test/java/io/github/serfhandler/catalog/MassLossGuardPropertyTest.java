@@ -81,7 +81,9 @@ class MassLossGuardPropertyTest {
     for (Step step : history) {
       now = now.plusSeconds(step.seconds());
       final Instant time = now;
-      View view = guard.pass(Catalog.of(step.members()), SUBSCRIPTION, now);
+      View view =
+          guard.pass(
+              Catalog.of(step.members()), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
       Set<Endpoint> alive = ofStatus(step.members(), MemberStatus.ALIVE);
       before.forEach(endpoint -> missingSince.put(endpoint, time));
       missingSince.keySet().removeAll(alive);
@@ -131,7 +133,7 @@ class MassLossGuardPropertyTest {
           // Nodes vanish from the member list when the Serf agent restarts.
           .forEach(forgotten::add);
       last = catalog;
-      View shown = guard.pass(catalog, SUBSCRIPTION, now);
+      View shown = guard.pass(catalog, SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
       assertThat(shown.retained()).allMatch(one -> forgotten.contains(one.instance().node()));
       if (shown.retained().isEmpty()) {
         assertThat(shown).isEqualTo(catalog.view(SUBSCRIPTION));
@@ -153,11 +155,12 @@ class MassLossGuardPropertyTest {
       now = now.plusSeconds(step.seconds());
       members = new ArrayList<>(step.members());
       members.add(self);
-      guard.pass(Catalog.of(members), SUBSCRIPTION, now);
+      guard.pass(Catalog.of(members), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
     }
     now = now.plus(HOLD).plus(HOLD);
-    guard.pass(Catalog.of(members), SUBSCRIPTION, now);
-    View before = guard.pass(Catalog.of(members), SUBSCRIPTION, now);
+    guard.pass(Catalog.of(members), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
+    View before =
+        guard.pass(Catalog.of(members), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
     long alive =
         members.stream().filter(member -> member.status() == MemberStatus.ALIVE).count() - 1;
     if (alive < 2 && !isRestarted) {
@@ -168,12 +171,18 @@ class MassLossGuardPropertyTest {
       if (next < lost.size() - 1 && lost.get(next).status() == MemberStatus.ALIVE) {
         lost.set(next, failed(lost.get(next)));
         now = now.plusSeconds(8);
-        guard.pass(Catalog.of(lost), SUBSCRIPTION, now);
+        guard.pass(Catalog.of(lost), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
       }
     }
     lost.replaceAll(member -> member.status() == MemberStatus.ALIVE ? failed(member) : member);
     now = now.plusSeconds(8);
-    View after = guard.pass(Catalog.of(isRestarted ? List.of(self) : lost), SUBSCRIPTION, now);
+    View after =
+        guard.pass(
+            Catalog.of(isRestarted ? List.of(self) : lost),
+            SUBSCRIPTION,
+            MassLossGuard.Own.UNKNOWN,
+            false,
+            now);
     assertThat(endpoints(after)).isEqualTo(endpoints(before));
   }
 
@@ -192,11 +201,16 @@ class MassLossGuardPropertyTest {
     Random random = new Random(history.size());
     for (Step step : history) {
       now = now.plusSeconds(step.seconds());
-      View expected = resident.pass(Catalog.of(step.members()), SUBSCRIPTION, now);
+      View expected =
+          resident.pass(
+              Catalog.of(step.members()), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
       List<Member> shuffled = new ArrayList<>(step.members());
       Collections.shuffle(shuffled, random);
       restarted = new MassLossGuard(GuardSettings.DEFAULT, restarted.state());
-      assertThat(restarted.pass(Catalog.of(shuffled), SUBSCRIPTION, now)).isEqualTo(expected);
+      assertThat(
+              restarted.pass(
+                  Catalog.of(shuffled), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now))
+          .isEqualTo(expected);
       assertThat(restarted.state()).isEqualTo(resident.state());
     }
   }
@@ -206,7 +220,8 @@ class MassLossGuardPropertyTest {
     MassLossGuard guard = new MassLossGuard(GuardSettings.OFF, GuardState.EMPTY);
     for (Step step : history) {
       Catalog catalog = Catalog.of(step.members());
-      assertThat(guard.pass(catalog, SUBSCRIPTION, START)).isEqualTo(catalog.view(SUBSCRIPTION));
+      assertThat(guard.pass(catalog, SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, START))
+          .isEqualTo(catalog.view(SUBSCRIPTION));
     }
   }
 
@@ -220,10 +235,10 @@ class MassLossGuardPropertyTest {
       // About 30,000 years in each direction: the range of an Instant in milliseconds.
       now = START.plusSeconds(jump % 1_000_000_000_000L * (step.seconds() % 2 == 0 ? 1 : -1));
       last = step.members();
-      guard.pass(Catalog.of(last), SUBSCRIPTION, now);
+      guard.pass(Catalog.of(last), SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now);
     }
     Catalog catalog = Catalog.of(last);
-    View view = guard.pass(catalog, SUBSCRIPTION, now.plus(HOLD));
+    View view = guard.pass(catalog, SUBSCRIPTION, MassLossGuard.Own.UNKNOWN, false, now.plus(HOLD));
     assertThat(view.products()).isEqualTo(catalog.view(SUBSCRIPTION).products());
     assertThat(view.retained()).isEmpty();
   }

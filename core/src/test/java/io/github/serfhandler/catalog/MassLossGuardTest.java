@@ -46,7 +46,9 @@ class MassLossGuardTest {
   }
 
   private View pass() {
-    view = guard.pass(Catalog.of(List.copyOf(members.values())), P, now);
+    view =
+        guard.pass(
+            Catalog.of(List.copyOf(members.values())), P, MassLossGuard.Own.UNKNOWN, false, now);
     return view;
   }
 
@@ -668,7 +670,8 @@ class MassLossGuardTest {
     set(MemberStatus.FAILED, "a", "b");
     pass();
     Catalog catalog = Catalog.of(List.copyOf(members.values()));
-    View view = guard.pass(catalog, ProductSubscription.NONE, now);
+    View view =
+        guard.pass(catalog, ProductSubscription.NONE, MassLossGuard.Own.UNKNOWN, false, now);
     assertThat(view).isEqualTo(View.EMPTY);
     assertThat(web()).isEmpty();
   }
@@ -677,7 +680,12 @@ class MassLossGuardTest {
   void releasesServicesOutsideTheSubscription() {
     set(MemberStatus.ALIVE, "a", "b");
     Catalog catalog = Catalog.of(List.copyOf(members.values()));
-    guard.pass(catalog, ProductSubscription.of(List.of("o"), List.of()), now);
+    guard.pass(
+        catalog,
+        ProductSubscription.of(List.of("o"), List.of()),
+        MassLossGuard.Own.UNKNOWN,
+        false,
+        now);
     set(MemberStatus.FAILED, "a", "b");
     View view = pass(); // The node now only observes the product.
     assertThat(view.services("o").keySet()).containsExactly("public");

@@ -8,6 +8,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.FrozenMessages.Message;
@@ -54,6 +55,7 @@ class FrozenSurveyTest implements MemberSurvey.Memory {
     known = KnownNodes.NONE.next(peer.snapshot().self(), Catalog.of(members), false, 0);
     MemberSurvey survey =
         new MemberSurvey(
+            new Scheduler(CLOCK, () -> 0),
             () -> {
               throw new AssertionError("no probe is due");
             },
@@ -61,8 +63,6 @@ class FrozenSurveyTest implements MemberSurvey.Memory {
             Budgets.unlimited(),
             peer.messages(),
             MemberSurvey.Introduction.NONE,
-            CLOCK,
-            () -> 0,
             System.getLogger("test"));
     survey.show(peer.snapshot());
     return survey;

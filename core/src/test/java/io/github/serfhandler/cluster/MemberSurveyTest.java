@@ -14,6 +14,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.MemberSurvey.Introduction;
 import io.github.serfhandler.gossip.PeerMessages;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
@@ -51,7 +52,7 @@ class MemberSurveyTest {
   private final class Daemon implements MemberSurvey.Memory {
     final String name;
     final PeerMessages messages =
-        new PeerMessages(this::deliver, node -> known().mayBeCurrent(node));
+        new PeerMessages(Scheduler.SYSTEM, this::deliver, node -> known().mayBeCurrent(node));
     final MemberSurvey survey;
     KnownNodes known = KnownNodes.NONE;
 
@@ -59,13 +60,12 @@ class MemberSurveyTest {
       this.name = name;
       survey =
           new MemberSurvey(
+              new Scheduler(clock, () -> clock.millis() * 1_000_000),
               () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
               this,
               Budgets.unlimited(),
               messages,
               introduction,
-              clock,
-              () -> clock.millis() * 1_000_000,
               new RecordingLog());
     }
 

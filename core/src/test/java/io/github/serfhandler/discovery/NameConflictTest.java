@@ -12,9 +12,11 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeStream;
 import io.github.serfhandler.testkit.Records;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +35,8 @@ class NameConflictTest {
     try (FakeAgent agent = FakeAgent.start();
         SerfClient client =
             SerfClient.open(SerfClientOptions.builder().address(agent.address()).build())) {
-      NameConflict conflict = new NameConflict(client, now::get, true, line -> {});
+      NameConflict conflict =
+          new NameConflict(new Scheduler(Clock.systemUTC(), now::get), client, true, line -> {});
       conflict.reached();
       FakeStream log = agent.awaitStream("monitor");
       log.send(Records.log(line("fake")));
@@ -58,7 +61,9 @@ class NameConflictTest {
     try (FakeAgent agent = FakeAgent.start();
         SerfClient client =
             SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
-        NameConflict conflict = new NameConflict(client, now::get, false, line -> {})) {
+        NameConflict conflict =
+            new NameConflict(
+                new Scheduler(Clock.systemUTC(), now::get), client, false, line -> {})) {
       conflict.reached();
       FakeStream log = agent.awaitStream("monitor");
       log.send(Records.log(line("yesterday"))); // The Serf agent replays its most recent log lines.

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.docker.ContainerServices.Host;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
@@ -16,7 +17,6 @@ import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,7 +33,7 @@ class ContainerRegistryTest {
       new Host("n", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop"));
 
   @TempDir Path folder;
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private final Registrar registrar = services.registrar();
   private ContainerRuns runs;
   private ContainerRegistry registry;
@@ -41,7 +41,7 @@ class ContainerRegistryTest {
   @BeforeEach
   void load() {
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    runs = new ContainerRuns(ContainerRunsTest.file(folder), Clock.systemUTC());
+    runs = new ContainerRuns(Scheduler.SYSTEM, ContainerRunsTest.file(folder));
     registry = new ContainerRegistry(registrar, runs);
   }
 
@@ -99,7 +99,7 @@ class ContainerRegistryTest {
   void containersShareAPortAndItsDrain() {
     run(onHost("blue"));
     run(onHost("green"));
-    services.drainer().drain("shop/web:80");
+    services.drainer().drain("shop/web:80", "", Owner.OPERATOR);
     assertThat(drained()).containsExactlyInAnyOrder("n:blue:80", "n:green:80");
     registry.remove("green");
     assertThat(drained()).containsExactly("n:blue:80");
@@ -123,7 +123,7 @@ class ContainerRegistryTest {
   void aDrainStaysWithItsContainerWhenTheEngineSwapsPorts(int number, boolean isReloaded) {
     run(web("web1", 1));
     run(web("web2", 2));
-    services.drainer().drain("shop/web:" + number);
+    services.drainer().drain("shop/web:" + number, "", Owner.OPERATOR);
     if (isReloaded) {
       reload();
     }
@@ -139,7 +139,7 @@ class ContainerRegistryTest {
   @CsvSource({"false", "true"})
   void aDrainSurvivesARename(boolean isReloaded) {
     run("id", web("old", 1));
-    services.drainer().drain("shop/web:1");
+    services.drainer().drain("shop/web:1", "", Owner.OPERATOR);
     if (isReloaded) {
       reload();
     }
@@ -154,7 +154,7 @@ class ContainerRegistryTest {
     LocalService same = application(1, List.of(), services.services().get(0).service().checks());
     assertThatThrownBy(() -> registrar.register(same, Owner.ANYBODY))
         .hasMessageContaining("a container has that ID or address");
-    registrar.register(same);
+    registrar.register(same, Owner.TRUSTED);
     assertThat(services.size()).isEqualTo(2);
     run(web("web", 1).restart());
     assertThat(services.size()).isEqualTo(2);

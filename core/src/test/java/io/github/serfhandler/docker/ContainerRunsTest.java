@@ -7,11 +7,14 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +36,10 @@ class ContainerRunsTest {
 
   @BeforeEach
   void load() {
-    runs = new ContainerRuns(file(folder), () -> now);
+    runs =
+        new ContainerRuns(
+            new Scheduler(((InstantSource) () -> now).withZone(ZoneOffset.UTC), System::nanoTime),
+            file(folder));
   }
 
   private void reloadAfter(int seconds) {

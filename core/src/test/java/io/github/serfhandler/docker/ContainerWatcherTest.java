@@ -9,8 +9,10 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.HealthGate;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.Registries;
@@ -64,7 +66,7 @@ class ContainerWatcherTest {
   }
 
   private LocalServices openRegistry() {
-    LocalServices opened = new LocalServices(Clock.systemUTC());
+    LocalServices opened = new LocalServices(Scheduler.SYSTEM);
     registries.open(
         opened, new FileStore(Clock.systemUTC(), warning -> {}), folder.resolve("conf"));
     return opened;
@@ -73,6 +75,7 @@ class ContainerWatcherTest {
   private void watch(Duration listInterval) {
     watcher =
         new ContainerWatcher(
+            Scheduler.SYSTEM,
             folder.resolve("s"),
             services.registrar(),
             ContainerRunsTest.file(folder),
@@ -197,7 +200,7 @@ class ContainerWatcherTest {
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     TestContainer web = add("web", 1);
     follow("shop/web:1");
-    services.drainer().drain("shop/web:1");
+    services.drainer().drain("shop/web:1", "", Owner.OPERATOR);
     web.state("Running", "false");
     engine.event("die", "web", "");
     awaitServices();

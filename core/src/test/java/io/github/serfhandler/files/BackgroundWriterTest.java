@@ -2,6 +2,8 @@ package io.github.serfhandler.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +21,8 @@ class BackgroundWriterTest {
   private final AtomicInteger state = new AtomicInteger();
   private final List<Integer> written = new CopyOnWriteArrayList<>();
   private final RecordingLog log = new RecordingLog();
-  private final BackgroundWriter writer = new BackgroundWriter("test", this::write, log);
+  private final BackgroundWriter writer =
+      new BackgroundWriter(Scheduler.SYSTEM.worker(Activity.SERVICES), this::write, log);
 
   private void write() {
     int value = state.get();
@@ -74,7 +77,7 @@ class BackgroundWriterTest {
     assertThat(log.lines())
         .singleElement()
         .asString()
-        .startsWith("WARNING abandoning the pending writes of test:");
+        .startsWith("WARNING abandoning the pending writes of services:");
   }
 
   @Test
@@ -87,6 +90,6 @@ class BackgroundWriterTest {
     BackgroundWriter.logAbandoned();
     disk.release();
     writer.close();
-    assertThat(log.lines()).singleElement().asString().contains("pending writes of test:");
+    assertThat(log.lines()).singleElement().asString().contains("pending writes of services:");
   }
 }

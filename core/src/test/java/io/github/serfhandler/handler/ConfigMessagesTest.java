@@ -82,21 +82,22 @@ class ConfigMessagesTest {
 
   @Test
   void ignoresOldUpdatesAfterADeletion() {
-    assertThat(ask("config_updated", ConfigMessage.of(update(3)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(3), true, false))).isEqualTo("ok");
     Update deletion = Update.ofDeletion(new Key("shop", "db"), 4);
-    assertThat(ask("config_deleted", ConfigMessage.of(deletion))).isEqualTo("ok");
+    assertThat(ask("config_deleted", ConfigMessage.of(deletion, true, false))).isEqualTo("ok");
     assertThat(file()).doesNotExist();
-    assertThat(event("config_updated", ConfigMessage.of(update(3))).outcome())
+    assertThat(event("config_updated", ConfigMessage.of(update(3), true, false)).outcome())
         .isEqualTo(Outcome.HANDLED);
-    assertThat(ask("config_updated", ConfigMessage.of(update(4)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(4), true, false))).isEqualTo("ok");
     assertThat(file()).as("a content wins over a deletion of its version").exists();
-    assertThat(ask("config_deleted", ConfigMessage.of(deletion))).isEqualTo(ResponseToken.CONFLICT);
+    assertThat(ask("config_deleted", ConfigMessage.of(deletion, true, false)))
+        .isEqualTo(ResponseToken.CONFLICT);
     assertThat(file()).exists();
     Update later = Update.ofDeletion(new Key("shop", "db"), 5);
-    assertThat(event("config_deleted", ConfigMessage.of(later)).outcome())
+    assertThat(event("config_deleted", ConfigMessage.of(later, true, false)).outcome())
         .isEqualTo(Outcome.HANDLED);
     assertThat(file()).doesNotExist();
-    assertThat(event("config_updated", ConfigMessage.of(update(4))).outcome())
+    assertThat(event("config_updated", ConfigMessage.of(update(4), true, false)).outcome())
         .isEqualTo(Outcome.HANDLED);
     assertThat(file()).doesNotExist();
   }
@@ -108,12 +109,12 @@ class ConfigMessagesTest {
     Update one = Update.of(key, 3, JsonObject.EMPTY);
     Update other = update(3);
     boolean isNewer = one.version().isNewerThan(other.version());
-    byte[] kept = ConfigMessage.of(isNewer ? one : other);
-    byte[] lost = ConfigMessage.of(isNewer ? other : one);
+    byte[] kept = ConfigMessage.of(isNewer ? one : other, true, false);
+    byte[] lost = ConfigMessage.of(isNewer ? other : one, true, false);
     assertThat(ask("config_updated", lost)).isEqualTo("ok");
     assertThat(ask("config_updated", kept)).isEqualTo("ok");
     assertThat(ask("config_updated", lost)).isEqualTo(ResponseToken.CONFLICT).startsWith("ok\n");
-    assertThat(ask("config_updated", ConfigMessage.of(update(2)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(2), true, false))).isEqualTo("ok");
   }
 
   @Test
@@ -140,7 +141,7 @@ class ConfigMessagesTest {
     assertThat(event("config_digest", "whatever".getBytes(StandardCharsets.UTF_8)).outcome())
         .isEqualTo(Outcome.HANDLED);
     assertThat(event("config_announced", announcement(2)).outcome()).isEqualTo(Outcome.HANDLED);
-    assertThat(ask("config_updated", ConfigMessage.of(update(2)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(2), true, false))).isEqualTo("ok");
     // This version is stored already.
     assertThat(event("config_announced", announcement(2)).outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(seen).containsExactly("whatever", "shop/db version 2");
@@ -170,7 +171,7 @@ class ConfigMessagesTest {
   @Test
   void reportsPendingEffectsOnlyToPublishersThatSupportThem() {
     node.replica().effects((key, timeout) -> "the reload failed");
-    assertThat(ask("config_updated", ConfigMessage.of(update(1)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(1), true, false))).isEqualTo("ok");
     assertThat(ask("config_updated", ConfigMessage.withEffects(update(2))))
         .isEqualTo("ok\npending: the reload failed");
   }
@@ -195,7 +196,7 @@ class ConfigMessagesTest {
                 return hasFailed;
               }
             });
-    assertThat(ask("config_updated", ConfigMessage.of(update(7)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(7), true, false))).isEqualTo("ok");
     byte[] question = "shop/db".getBytes(StandardCharsets.UTF_8);
     ConfigStatus answer =
         ConfigStatus.parse(ask("config_status", question).getBytes(StandardCharsets.UTF_8));
@@ -204,7 +205,7 @@ class ConfigMessagesTest {
 
   @Test
   void reportsTheStatusOfItsOwnProductsOnly() {
-    assertThat(ask("config_updated", ConfigMessage.of(update(7)))).isEqualTo("ok");
+    assertThat(ask("config_updated", ConfigMessage.of(update(7), true, false))).isEqualTo("ok");
     byte[] question = "shop/db".getBytes(StandardCharsets.UTF_8);
     ConfigStatus answer =
         ConfigStatus.parse(ask("config_status", question).getBytes(StandardCharsets.UTF_8));
@@ -229,13 +230,16 @@ class ConfigMessagesTest {
   void aReplayOfAnOldSignedUpdateChangesNothing() {
     node = node(Trust.of(List.of(ALICE.publicKey())));
     SigningKey key = SigningKey.parse(ALICE.text());
-    byte[] old = ConfigMessage.of(key.sign(update(1)));
-    byte[] newest = ConfigMessage.of(key.sign(update(2)));
+    byte[] old = ConfigMessage.of(key.sign(update(1)), true, false);
+    byte[] newest = ConfigMessage.of(key.sign(update(2)), true, false);
     assertThat(ask("config_updated", old)).isEqualTo("ok");
     assertThat(ask("config_updated", newest)).isEqualTo("ok");
     assertThat(ask("config_updated", old)).isEqualTo("ok");
     assertThat(file()).content().contains("\"_version\": 2");
-    assertThat(ask("config_deleted", ConfigMessage.of(Update.ofDeletion(new Key("shop", "db"), 9))))
+    assertThat(
+            ask(
+                "config_deleted",
+                ConfigMessage.of(Update.ofDeletion(new Key("shop", "db"), 9), true, false)))
         .startsWith("error: not signed");
     assertThat(file()).content().contains("\"_version\": 2");
   }
@@ -254,8 +258,8 @@ class ConfigMessagesTest {
   void logsEachRejectedVersionOnce() {
     node = node(Trust.of(List.of(ALICE.publicKey())));
     for (int i = 0; i < 3; i++) {
-      event("config_updated", ConfigMessage.of(update(1)));
-      event("config_updated", ConfigMessage.of(update(2)));
+      event("config_updated", ConfigMessage.of(update(1), true, false));
+      event("config_updated", ConfigMessage.of(update(2), true, false));
       event("config_announced", announcement(3));
     }
     assertThat(lines.stream().filter(line -> line.startsWith("WARNING")))

@@ -43,7 +43,8 @@ class ScriptFilterTest {
   @Test
   void metadataOfInstancesMatchOnlyTheNameOfTheEvent() {
     Key key = NodeMetadata.key("shop", "web1", "web");
-    Payload payload = Payload.of(ConfigMessage.of(Update.of(key, 1, JsonObject.EMPTY)));
+    Payload payload =
+        Payload.of(ConfigMessage.of(Update.of(key, 1, JsonObject.EMPTY), true, false));
     UserEvent event = new UserEvent(1, "config_updated", payload, false);
     assertThat(new ScriptHandler(ScriptSpec.parse("*=x")).wants(event)).isFalse();
     assertThat(new ScriptHandler(ScriptSpec.parse("user:config_updated=x")).wants(event)).isTrue();

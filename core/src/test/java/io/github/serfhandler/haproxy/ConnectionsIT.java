@@ -12,6 +12,7 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.OpenConnections;
@@ -68,7 +69,8 @@ class ConnectionsIT {
   private final AtomicLong time = new AtomicLong();
   private final List<ServerSocket> servers = new ArrayList<>();
   private final List<AutoCloseable> open = new ArrayList<>();
-  private ConnectionMonitor monitor = new ConnectionMonitor(System.getLogger("test"));
+  private ConnectionMonitor monitor =
+      new ConnectionMonitor(Scheduler.SYSTEM, System.getLogger("test"));
   private Map<String, String> meta = ROLES;
   private Snapshot snapshot = HaproxySnapshots.of();
   private int slots = 2;
@@ -338,7 +340,7 @@ class ConnectionsIT {
   private void stopDaemon() {
     monitor.stop();
     monitor.start(List.of());
-    monitor = new ConnectionMonitor(System.getLogger("test"));
+    monitor = new ConnectionMonitor(Scheduler.SYSTEM, System.getLogger("test"));
   }
 
   private HaproxyUpdater updater() {

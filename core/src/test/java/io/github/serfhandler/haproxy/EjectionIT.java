@@ -11,6 +11,7 @@ import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.util.MetricSink;
@@ -632,7 +633,7 @@ class EjectionIT {
             .build();
     updater = (HaproxyUpdater) file.live().orElseThrow();
     update(servers);
-    RequestMonitor monitor = new RequestMonitor(System.getLogger("test"));
+    RequestMonitor monitor = new RequestMonitor(Scheduler.SYSTEM, System.getLogger("test"));
     List<List<ProblemCode>> problems = new ArrayList<>();
     List<Integer> impaired = new ArrayList<>();
     List<Integer> failovers = new ArrayList<>();

@@ -19,6 +19,7 @@ import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Sites;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,6 +29,8 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,7 +53,11 @@ class HistoryTest {
 
   @TempDir private Path folder;
   private final AtomicLong now = new AtomicLong(START);
-  private final History history = new History(() -> Instant.ofEpochMilli(now.get()));
+  private final History history =
+      new History(
+          new Scheduler(
+              ((InstantSource) () -> Instant.ofEpochMilli(now.get())).withZone(ZoneOffset.UTC),
+              System::nanoTime));
   private final ChangeRecorder recorder = new ChangeRecorder(history);
 
   @AfterEach

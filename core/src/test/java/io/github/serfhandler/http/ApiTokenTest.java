@@ -30,7 +30,14 @@ class ApiTokenTest {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     HttpServer server =
         new HttpServer(
-            new HttpServer.Options(anyPort, Optional.of(TOKEN), 100), new RecordingLog());
+            new HttpServer.Options(
+                anyPort,
+                Optional.of(TOKEN),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     server.route("GET", "/data/", request -> ServerResponse.text(200, "secret").now());
     server.route("GET", "/ui/data/", request -> ServerResponse.text(200, "secret").now());
     server.route("GET", "/v1/", request -> ServerResponse.text(200, "secret").now());
@@ -118,7 +125,15 @@ class ApiTokenTest {
   void opensNoPortForOthersWithoutAToken() throws Exception {
     InetSocketAddress all = new InetSocketAddress("0.0.0.0", 0);
     try (HttpServer server =
-        new HttpServer(new HttpServer.Options(all, Optional.empty(), 100), new RecordingLog())) {
+        new HttpServer(
+            new HttpServer.Options(
+                all,
+                Optional.empty(),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog())) {
       server.requireTokenForOthers();
       assertThatThrownBy(server::start)
           .isInstanceOf(IOException.class)

@@ -49,7 +49,14 @@ class HttpServerShutdownTest {
     List<Thread> clients = new ArrayList<>();
     try (HttpServer server =
         new HttpServer(
-            new HttpServer.Options(anyPort, Optional.empty(), 100), new RecordingLog())) {
+            new HttpServer.Options(
+                anyPort,
+                Optional.empty(),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog())) {
       server.route(
           "GET",
           "/state",

@@ -37,7 +37,16 @@ class HttpServerTest {
 
   private static HttpServer server(Optional<String> token) throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    HttpServer server = new HttpServer(new HttpServer.Options(anyPort, token, 100), LOG);
+    HttpServer server =
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                token,
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            LOG);
     server.route("GET", "/v1/kv/", request -> text(request.path() + request.query()));
     server.route("GET", "/v1/kv/later", request -> LATER);
     server.route("PUT", "/v1/kv/", request -> text(new String(request.body(), UTF_8)));
@@ -204,7 +213,15 @@ class HttpServerTest {
   @Test
   void reportsATakenPort() {
     HttpServer second =
-        new HttpServer(new HttpServer.Options(server.address(), Optional.empty(), 0), LOG);
+        new HttpServer(
+            new HttpServer.Options(
+                server.address(),
+                Optional.empty(),
+                0,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            LOG);
     assertThatThrownBy(second::start).isInstanceOf(IOException.class);
   }
 
@@ -212,7 +229,15 @@ class HttpServerTest {
   void servesWaitingRequestsOnceATakenPortIsFree() throws IOException {
     HttpServer first = server(Optional.empty());
     try (HttpServer second =
-        new HttpServer(new HttpServer.Options(first.address(), Optional.empty(), 0), LOG)) {
+        new HttpServer(
+            new HttpServer.Options(
+                first.address(),
+                Optional.empty(),
+                0,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            LOG)) {
       second.route(
           "GET",
           "/",

@@ -32,7 +32,15 @@ class SocketTest {
   private HttpServer server(Path path, Optional<String> token) {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     HttpServer server =
-        new HttpServer(new HttpServer.Options(anyPort, token, 100), new RecordingLog());
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                token,
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     return server
         .socket(path, List.of())
         .route(
@@ -70,7 +78,13 @@ class SocketTest {
     HttpServer first = server(path, Optional.empty());
     first.start();
     HttpServer.Options samePort =
-        new HttpServer.Options(first.address(), Optional.empty(), /* maxBodyBytes= */ 9);
+        new HttpServer.Options(
+            first.address(),
+            Optional.empty(),
+            /* maxBodyBytes= */ 9,
+            HttpServer.MAX_CONNECTIONS,
+            HttpServer.TIMEOUT,
+            Optional.empty());
     try (HttpServer second = new HttpServer(samePort, new RecordingLog())) {
       second
           .socket(path, List.of())

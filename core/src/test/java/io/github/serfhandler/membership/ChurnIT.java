@@ -17,6 +17,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.memberlist.RemoteMembers;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -61,10 +62,22 @@ class ChurnIT {
         }
       };
   private final Reconnector reconnector =
-      new Reconnector(known::get, this::client, Optional.of(() -> KEYS), Budgets.unlimited(), log);
+      new Reconnector(
+          Scheduler.SYSTEM,
+          known::get,
+          this::client,
+          Optional.of(() -> KEYS),
+          Budgets.unlimited(),
+          log);
   private final EphemeralReaper reaper =
       new EphemeralReaper(
-          memory, this::client, () -> KEYS, Budgets.unlimited(), Duration.ofSeconds(2), log);
+          Scheduler.SYSTEM,
+          memory,
+          this::client,
+          () -> KEYS,
+          Budgets.unlimited(),
+          Duration.ofSeconds(2),
+          log);
   private SerfNode self;
   private SerfNode web;
   private SerfNode first;
@@ -175,10 +188,10 @@ class ChurnIT {
   void releasesTheNameOfAnEphemeralNodeOnlyIfItDoesNotRespond() throws Exception {
     JoinEndpoint endpoint =
         new JoinEndpoint(
+            Scheduler.SYSTEM,
             () -> KEYS,
             (name, members) -> Optional.empty(),
             (name, address, expiry) -> {},
-            Clock.systemUTC(),
             log);
     try (SerfClient client = client()) {
       endpoint.members("self", client.members());
@@ -186,7 +199,12 @@ class ChurnIT {
     try (HttpServer server =
         new HttpServer(
             new HttpServer.Options(
-                new InetSocketAddress(self.host(), 0), Optional.empty(), JoinEndpoint.MAX_BYTES),
+                new InetSocketAddress(self.host(), 0),
+                Optional.empty(),
+                JoinEndpoint.MAX_BYTES,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
             log)) {
       server.route(
           "POST",

@@ -16,6 +16,7 @@ import io.github.serfhandler.cluster.MemberSurvey;
 import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -44,6 +45,7 @@ class EphemeralReaperTest implements MemberSurvey.Memory {
   private final FakeAgent serf = FakeAgent.start();
   private final EphemeralReaper reaper =
       new EphemeralReaper(
+          Scheduler.SYSTEM,
           this,
           () -> SerfClient.open(SerfClientOptions.builder().address(serf.address()).build()),
           this::keyring,

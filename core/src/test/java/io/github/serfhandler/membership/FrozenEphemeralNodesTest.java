@@ -8,6 +8,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -52,6 +53,7 @@ class FrozenEphemeralNodesTest {
     try (FakeAgent serf = FakeAgent.start();
         NodeRemovals removals =
             new NodeRemovals(
+                Scheduler.SYSTEM,
                 () -> client(serf),
                 Budgets.unlimited(),
                 forgotten::add,

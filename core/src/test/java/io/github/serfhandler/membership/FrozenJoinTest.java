@@ -15,6 +15,7 @@ import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.util.Addresses;
@@ -60,7 +61,14 @@ class FrozenJoinTest {
   private final Keyring keyring;
   private final HttpServer released =
       new HttpServer(
-          new HttpServer.Options(new InetSocketAddress(LOOPBACK, 0), Optional.empty(), 2048), LOG);
+          new HttpServer.Options(
+              new InetSocketAddress(LOOPBACK, 0),
+              Optional.empty(),
+              2048,
+              HttpServer.MAX_CONNECTIONS,
+              HttpServer.TIMEOUT,
+              Optional.empty()),
+          LOG);
   private volatile JsonObject lastRequest = JsonObject.EMPTY;
 
   FrozenJoinTest(FrozenMessages release) {
@@ -244,10 +252,10 @@ class FrozenJoinTest {
   private JsonObject respond(Exchange exchange, Keyring keys, Member... members) {
     JoinEndpoint endpoint =
         new JoinEndpoint(
+            new Scheduler(clockOf(exchange.response()), System::nanoTime),
             () -> keys,
             (name, peers) -> Optional.empty(),
             (name, address, expiry) -> {},
-            clockOf(exchange.response()),
             LOG);
     endpoint.members(INVITER.name(), List.of(members));
     endpoint.catalog(Catalog.of(List.of(members)));

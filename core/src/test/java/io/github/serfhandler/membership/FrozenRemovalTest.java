@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
@@ -48,6 +49,7 @@ class FrozenRemovalTest {
     try (FakeAgent serf = FakeAgent.start();
         NodeRemovals removals =
             new NodeRemovals(
+                Scheduler.SYSTEM,
                 () -> client(serf),
                 Budgets.unlimited(),
                 forgotten::complete,

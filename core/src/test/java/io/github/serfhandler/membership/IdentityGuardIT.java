@@ -18,6 +18,7 @@ import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.memberlist.RemoteMembers;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -134,10 +135,10 @@ class IdentityGuardIT {
     RecordingLog log = new RecordingLog();
     JoinEndpoint endpoint =
         new JoinEndpoint(
+            Scheduler.SYSTEM,
             () -> KEYS,
             (name, all) -> Optional.empty(),
             (name, address, expiry) -> actions.add("admit"),
-            Clock.systemUTC(),
             log);
     // Without a member list the endpoint names no member, like an earlier release.
     endpoint.members("lb2", isBalancer ? listOf(successor).alive() : List.of());
@@ -160,6 +161,7 @@ class IdentityGuardIT {
     KnownNodes known = before.next("web", alone, true, 2);
     try (Rejoiner rejoiner =
         new Rejoiner(
+            Scheduler.SYSTEM,
             () -> known,
             () -> SerfClient.open(SerfClientOptions.builder().address(original.rpc()).build()),
             () -> KEYS,
@@ -324,6 +326,7 @@ class IdentityGuardIT {
     KnownNodes known = KnownNodes.NONE.next("web", both, false, 1);
     Rejoiner rejoiner =
         new Rejoiner(
+            Scheduler.SYSTEM,
             () -> known,
             () -> {
               throw new AssertionError("no join is needed");

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.membership.JoinClient.Handover;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
 import java.io.IOException;
@@ -48,15 +49,20 @@ class JoinProtocolTest {
   private final List<String> admitted = new CopyOnWriteArrayList<>();
   private final JoinEndpoint endpoint =
       new JoinEndpoint(
+          new Scheduler(clock, System::nanoTime),
           () -> current,
           (name, members) -> absent.apply(name, members),
           (name, address, expiry) -> admitted.add(name),
-          clock,
           log);
   private final HttpServer server =
       new HttpServer(
           new HttpServer.Options(
-              new InetSocketAddress(LOOPBACK, 0), Optional.empty(), JoinEndpoint.MAX_BYTES),
+              new InetSocketAddress(LOOPBACK, 0),
+              Optional.empty(),
+              JoinEndpoint.MAX_BYTES,
+              HttpServer.MAX_CONNECTIONS,
+              HttpServer.TIMEOUT,
+              Optional.empty()),
           LOG);
 
   private List<InetAddress> dns = List.of();

@@ -9,6 +9,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.gossip.PeerMessages;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ class NamesakeFinderTest {
   private NamesakeFinder finder(String name, Supplier<KnownNodes> known) {
     PeerMessages messages =
         new PeerMessages(
+            Scheduler.SYSTEM,
             (to, message) -> {
               sent += name.equals("n0") ? 1 : 0;
               PeerMessages other = channels.get(to.get(0).name());

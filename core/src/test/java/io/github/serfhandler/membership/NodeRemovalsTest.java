@@ -7,6 +7,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -26,6 +27,7 @@ class NodeRemovalsTest {
   private final FakeAgent serf = FakeAgent.start();
   private final NodeRemovals removals =
       new NodeRemovals(
+          Scheduler.SYSTEM,
           () -> SerfClient.open(SerfClientOptions.builder().address(serf.address()).build()),
           Budgets.unlimited(),
           forgotten::add,

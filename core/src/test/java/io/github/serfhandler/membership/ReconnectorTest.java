@@ -12,6 +12,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -69,6 +70,7 @@ class ReconnectorTest {
       KnownNodes known = KnownNodes.NONE.next("self", catalog, false, 1);
       try (Reconnector reconnector =
           new Reconnector(
+              Scheduler.SYSTEM,
               () -> known,
               () -> SerfClient.open(SerfClientOptions.builder().address(serf.address()).build()),
               Optional.empty(),

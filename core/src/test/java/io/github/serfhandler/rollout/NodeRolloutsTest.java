@@ -30,11 +30,13 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.BatchResponse.Evidence;
 import io.github.serfhandler.rollout.BatchResponse.State;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
@@ -74,7 +76,7 @@ class NodeRolloutsTest {
   private final long start = clock.millis();
   private final LongSupplier nanos = () -> (clock.millis() - start) * 1_000_000;
   private final RecordingLog log = new RecordingLog();
-  private final LocalServices services = new LocalServices(clock);
+  private final LocalServices services = new LocalServices(new Scheduler(clock, System::nanoTime));
   private final List<String> events = new ArrayList<>();
   private Progress progressOfWeb = Progress.DONE;
 
@@ -127,11 +129,19 @@ class NodeRolloutsTest {
                         Duration.ZERO,
                         HealthStatus.PENDING,
                         CheckOptions.NONE)),
-                false));
+                false),
+            Owner.TRUSTED);
     report(HealthStatus.PASSING);
     files =
         ManagedFiles.start(
-            List.of(), List.of(), program, nanos, new FileStore(clock, notice -> {}), folder, log);
+            Scheduler.SYSTEM,
+            List.of(),
+            List.of(),
+            program,
+            nanos,
+            new FileStore(clock, notice -> {}),
+            folder,
+            log);
     open(Trust.EVERYONE);
     replica.apply(update(1), "event");
   }
@@ -147,11 +157,10 @@ class NodeRolloutsTest {
                 update.version().number() == 13 ? Optional.of("/port: type") : Optional.empty());
     node =
         new NodeRollouts(
+            new Scheduler(clock, nanos),
             replica,
             new NodeEffects(files, key -> hasRule, services),
             Duration.ofSeconds(10),
-            clock,
-            nanos,
             log);
   }
 
@@ -162,7 +171,8 @@ class NodeRolloutsTest {
   }
 
   private void report(HealthStatus status) {
-    assertThat(services.registrar().report("ttl", status, "says " + status)).isTrue();
+    assertThat(services.registrar().report("ttl", status, "says " + status, Owner.TRUSTED))
+        .isTrue();
   }
 
   private void failForTheGracePeriod() throws InterruptedException {

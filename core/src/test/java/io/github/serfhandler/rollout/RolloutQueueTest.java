@@ -22,6 +22,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
+import io.github.serfhandler.schedule.Scheduler;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -67,6 +68,7 @@ class RolloutQueueTest {
       replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
       queue =
           new RolloutQueue(
+              Scheduler.SYSTEM,
               host,
               new RolloutCoordinator.Options(
                   Duration.ofSeconds(10),

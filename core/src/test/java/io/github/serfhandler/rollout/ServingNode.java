@@ -17,8 +17,10 @@ import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.rollout.Scenario.Registration;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.service.registry.SimulatedMonitor;
@@ -101,6 +103,7 @@ final class ServingNode extends SimulatedNode {
         };
     files =
         ManagedFiles.start(
+            Scheduler.SYSTEM,
             List.of(),
             List.of(),
             application,
@@ -150,7 +153,11 @@ final class ServingNode extends SimulatedNode {
         uninterrupted(
             () ->
                 new NodeRollouts(
-                    replica, effects, Duration.ZERO, cluster.clock, () -> cluster.now, LOG));
+                    new Scheduler(cluster.clock, () -> cluster.now),
+                    replica,
+                    effects,
+                    Duration.ZERO,
+                    LOG));
     rollouts.onChange((key, text) -> cluster.trace.accept(name + " records: " + text));
     replica.rollouts(rollouts);
     isBusy = true;
@@ -181,7 +188,7 @@ final class ServingNode extends SimulatedNode {
     if (scenario.registration == Registration.CONTAINER && services.contains(service.name())) {
       boolean unused = registry.registrar().registerContainer(service, /* ownsPort= */ true);
     } else {
-      registry.registrar().register(service);
+      registry.registrar().register(service, Owner.TRUSTED);
     }
   }
 
@@ -238,7 +245,7 @@ final class ServingNode extends SimulatedNode {
       case RELOAD_WITH_DRAIN -> {
         reload = RELOADING;
         reloadedAt = cluster.now + 2 * SECOND;
-        registry().drainer().drain(LocalServices.ALL);
+        registry().drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
         cluster.at(reloadedAt, load);
       }
     }
@@ -299,7 +306,7 @@ final class ServingNode extends SimulatedNode {
               .filter(one -> !one.configured())
               .forEach(one -> register(one, next));
           if (last.drainer().isNodeDrained()) {
-            next.drainer().drain(LocalServices.ALL);
+            next.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
           }
         });
   }

@@ -14,6 +14,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.antientropy.Gossip;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.schedule.Scheduler;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -87,6 +88,11 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   SimulatedHost(String name, SimulatedRollout cluster) {
     this.name = name;
     this.cluster = cluster;
+  }
+
+  @Override
+  public Scheduler scheduler() {
+    return Scheduler.SYSTEM;
   }
 
   @Override

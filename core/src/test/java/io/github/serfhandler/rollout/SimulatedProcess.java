@@ -9,9 +9,11 @@ import io.github.serfhandler.rollout.Scenario.Mix;
 import io.github.serfhandler.rollout.Scenario.Reading;
 import io.github.serfhandler.rollout.Scenario.Registration;
 import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.Registrar;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -86,7 +88,8 @@ final class SimulatedProcess implements SimulatedApplication {
                 CheckSpec.DEFAULT_RISE,
                 CheckSpec.DEFAULT_FALL,
                 Duration.ZERO,
-                HealthStatus.PENDING));
+                HealthStatus.PENDING,
+                CheckOptions.NONE));
     return new LocalService(
         id,
         "shop",
@@ -200,7 +203,7 @@ final class SimulatedProcess implements SimulatedApplication {
   void heartbeat() {
     if (isUp && scenario.registration == Registration.TTL) {
       HealthStatus status = world.failsChecks() ? HealthStatus.CRITICAL : HealthStatus.PASSING;
-      boolean unused = node.registry().registrar().report(id, status, "");
+      boolean unused = node.registry().registrar().report(id, status, "", Owner.TRUSTED);
     }
   }
 

@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -93,7 +94,8 @@ final class SimulatedPublisher implements RolloutQueue.Owner {
 
   private void watchSource() throws InterruptedException {
     try (RolloutQueue queue =
-        new RolloutQueue(world.host, options, Duration.ZERO, world.coordinator.replica)) {
+        new RolloutQueue(
+            Scheduler.SYSTEM, world.host, options, Duration.ZERO, world.coordinator.replica)) {
       queue.add(NEW, /* isFirst= */ false, this);
       while (!hasEnded && !isKilled) {
         long pause = queue.step();

@@ -12,6 +12,7 @@ import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -211,7 +212,8 @@ class SupervisorIT {
 
   @Test
   void endsWithAProgramThatFailsAfterAChangeAndLeavesTheReason() throws Exception {
-    SupervisedPrograms agent = new SupervisedPrograms(folder, store, System.getLogger("test"));
+    SupervisedPrograms agent =
+        new SupervisedPrograms(Scheduler.SYSTEM, folder, store, System.getLogger("test"));
     publish("app", 1, "{\"a\":0}");
     Future<Integer> run =
         start("[ $a = 0 ] || exit $a; echo up >out; " + WAIT, Optional.empty(), "app");

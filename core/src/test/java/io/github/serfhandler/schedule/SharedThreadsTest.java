@@ -42,7 +42,7 @@ class SharedThreadsTest {
     CountDownLatch begun = new CountDownLatch(30);
     CountDownLatch end = new CountDownLatch(1);
     for (int i = 0; i < 30; i++) {
-      WorkerThread worker = new WorkerThread();
+      WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
       WorkerThread.Call<Long, RuntimeException> slow =
           () -> {
             begun.countDown();
@@ -56,7 +56,7 @@ class SharedThreadsTest {
           log);
     }
     Semaphore steps = new Semaphore(0);
-    WorkerThread quick = new WorkerThread();
+    WorkerThread quick = Scheduler.SYSTEM.worker(Activity.FILES);
     threads.add(
         NAME + "-quick",
         quick,
@@ -79,7 +79,7 @@ class SharedThreadsTest {
     AtomicInteger overlaps = new AtomicInteger();
     CountDownLatch done = new CountDownLatch(50);
     for (int i = 0; i < 50; i++) {
-      WorkerThread worker = new WorkerThread();
+      WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
       AtomicInteger running = new AtomicInteger();
       AtomicInteger left = new AtomicInteger(100);
       threads.add(
@@ -106,7 +106,7 @@ class SharedThreadsTest {
   @Tag("slow")
   void repeatsAStepAfterItsTimeAndAfterAnErrorUntilItIsClosed() {
     AtomicInteger steps = new AtomicInteger();
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
     threads.add(
         NAME + "-a",
         worker,

@@ -18,9 +18,8 @@ class WorkerThreadTest {
     Semaphore runs = new Semaphore(0);
     long[] waits = {1_000_000, WorkerThread.NEVER, WorkerThread.NEVER};
     int[] count = {0};
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.VERIFY);
     worker.start(
-        "worker",
         () -> {
           runs.release();
           return waits[count[0]++];
@@ -37,11 +36,10 @@ class WorkerThreadTest {
   @Test
   void startsOnlyOneThread() throws InterruptedException {
     Semaphore runs = new Semaphore(0);
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.VERIFY);
     assertThat(worker.isStarted()).isFalse();
     for (int permits : new int[] {1, 10}) {
       worker.start(
-          "worker",
           () -> {
             runs.release(permits);
             return WorkerThread.NEVER;
@@ -59,9 +57,8 @@ class WorkerThreadTest {
     CountDownLatch writing = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);
     AtomicBoolean interrupted = new AtomicBoolean(true);
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.VERIFY);
     worker.start(
-        "worker",
         () -> {
           writing.countDown();
           closed.await();
@@ -89,9 +86,8 @@ class WorkerThreadTest {
   void stopsALongCall() throws InterruptedException {
     CountDownLatch running = new CountDownLatch(1);
     AtomicBoolean ended = new AtomicBoolean();
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.VERIFY);
     worker.start(
-        "worker",
         () ->
             worker.interruptibly(
                 () -> {

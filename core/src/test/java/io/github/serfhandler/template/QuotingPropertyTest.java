@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.config.PublishedConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,18 +21,18 @@ import net.jqwik.api.lifecycle.BeforeContainer;
 /** Names and tags with any characters cannot break out of the quotes of a filter. */
 class QuotingPropertyTest {
   private static Path folder = Path.of("");
-  private static TemplateRenderer json = new TemplateRenderer(folder);
-  private static TemplateRenderer shell = new TemplateRenderer(folder);
+  private static TemplateRenderer json = new TemplateRenderer(folder, PublishedConfig.none());
+  private static TemplateRenderer shell = new TemplateRenderer(folder, PublishedConfig.none());
 
   @BeforeContainer
   static void writeTemplates() throws IOException {
     folder = Files.createTempDirectory("templates");
     Path jsonFile = Files.writeString(folder.resolve("json"), "{{ nodes() | json }}");
-    json = new TemplateRenderer(jsonFile);
+    json = new TemplateRenderer(jsonFile, PublishedConfig.none());
     Path shellFile =
         Files.writeString(
             folder.resolve("shell"), "{{ self | shell }}\t{{ tags(self).note | shell }}");
-    shell = new TemplateRenderer(shellFile);
+    shell = new TemplateRenderer(shellFile, PublishedConfig.none());
   }
 
   @AfterContainer

@@ -2,6 +2,7 @@ package io.github.serfhandler.template;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.config.PublishedConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,9 @@ class ShellWordIT {
   void readsTheSameWord(String odd) throws Exception {
     Path template =
         Files.writeString(folder.resolve("x.peb"), "printf %s {{ tags(self).note | shell }}");
-    String script = Snapshots.text(new TemplateRenderer(template), Snapshots.one("n", odd));
+    String script =
+        Snapshots.text(
+            new TemplateRenderer(template, PublishedConfig.none()), Snapshots.one("n", odd));
     Process shell =
         new ProcessBuilder("/bin/sh", "-c", script)
             .directory(folder.toFile())

@@ -139,7 +139,10 @@ class TemplateErrorsTest {
     for (String tag : new String[] {"include \"%s\"", "import \"%s\" as a", "extends \"%s\""}) {
       Path file = inner.resolve("x.peb");
       Files.writeString(file, "\n{% " + tag.replace("%s", name) + " %}");
-      assertThatThrownBy(() -> Snapshots.text(new TemplateRenderer(file), Snapshots.cluster()))
+      assertThatThrownBy(
+              () ->
+                  Snapshots.text(
+                      new TemplateRenderer(file, PublishedConfig.none()), Snapshots.cluster()))
           .hasMessageStartingWith("cannot render " + file + ": ");
     }
   }

@@ -3,6 +3,7 @@ package io.github.serfhandler.template;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.config.PublishedConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ class TemplateFilesTest {
   @BeforeEach
   void names() {
     file = folder.resolve("web.conf.peb");
-    renderer = new TemplateRenderer(file);
+    renderer = new TemplateRenderer(file, PublishedConfig.none());
   }
 
   private String text() {
@@ -36,7 +37,8 @@ class TemplateFilesTest {
   @Test
   void isNamedLikeItsTemplateByDefault() {
     assertThat(renderer.fileName()).isEqualTo("web.conf");
-    assertThat(new TemplateRenderer(folder.resolve(".peb")).fileName()).isEqualTo(".peb");
+    assertThat(new TemplateRenderer(folder.resolve(".peb"), PublishedConfig.none()).fileName())
+        .isEqualTo(".peb");
   }
 
   @Test
@@ -151,7 +153,8 @@ class TemplateFilesTest {
         Files.writeString(
             other.resolve("a.peb"), "{% include \"part\" %} {% include \"sub/part\" %}");
     Path link = Files.createSymbolicLink(folder.resolve("a.peb"), template);
-    assertThat(Snapshots.text(new TemplateRenderer(link), Snapshots.cluster()))
+    assertThat(
+            Snapshots.text(new TemplateRenderer(link, PublishedConfig.none()), Snapshots.cluster()))
         .isEqualTo("elsewhere elsewhere");
   }
 }

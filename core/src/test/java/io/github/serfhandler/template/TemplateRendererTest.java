@@ -41,7 +41,8 @@ class TemplateRendererTest {
     for (String name : new String[] {"all.peb", "macros.peb", "part.peb"}) {
       Files.writeString(folder.resolve(name), resource(name));
     }
-    TemplateRenderer renderer = new TemplateRenderer(folder.resolve("all.peb"));
+    TemplateRenderer renderer =
+        new TemplateRenderer(folder.resolve("all.peb"), PublishedConfig.none());
     String rendered = Snapshots.text(renderer, Snapshots.cluster());
     assertThat(rendered).isEqualTo(resource("all.golden"));
     assertThat(Snapshots.text(renderer, Snapshots.cluster())).isEqualTo(rendered);
@@ -124,7 +125,9 @@ class TemplateRendererTest {
             """
             {% for i in range(1, 2) %}{% include "part.peb" %}{% endfor %}
             {%- for i in range(3, 4) %}{% from "lib.peb" import hi %}{{ hi(i) }}{% endfor %}""");
-    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.cluster()))
+    assertThat(
+            Snapshots.text(
+                new TemplateRenderer(template, PublishedConfig.none()), Snapshots.cluster()))
         .isEqualTo("hi 1.hi 2.hi 3.hi 4.");
   }
 
@@ -143,7 +146,8 @@ class TemplateRendererTest {
     View view = catalog.view(ProductSubscription.of(List.of("p"), List.of()));
     assertThat(
             Snapshots.text(
-                new TemplateRenderer(template), new Snapshot("a", catalog, view, Map.of())))
+                new TemplateRenderer(template, PublishedConfig.none()),
+                new Snapshot("a", catalog, view, Map.of())))
         .isEqualTo("[10.0.0.1:1] a:true b:false [s]");
   }
 
@@ -155,7 +159,8 @@ class TemplateRendererTest {
     Snapshot snapshot =
         new Snapshot(
             "b", now.catalog(), now.view(), Map.of(), Map.of("a", lost), now.subscription());
-    assertThat(Snapshots.text(new TemplateRenderer(template), snapshot)).isEqualTo("[a, b]");
+    assertThat(Snapshots.text(new TemplateRenderer(template, PublishedConfig.none()), snapshot))
+        .isEqualTo("[a, b]");
   }
 
   @Test
@@ -171,7 +176,10 @@ class TemplateRendererTest {
             {% endfor -%}
             """);
     String name = "evil\nserver 6.6.6.6 \u202e#\ud83d\ude00\udb40\udc41\u200b";
-    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.one(name, "a\r\u2028b")))
+    assertThat(
+            Snapshots.text(
+                new TemplateRenderer(template, PublishedConfig.none()),
+                Snapshots.one(name, "a\r\u2028b")))
         .isEqualTo(
             "E a__b a__b E E\na__b 3\n".replace("E", "evil_server 6.6.6.6 _#\ud83d\ude00__")
                 + "'"
@@ -251,7 +259,9 @@ class TemplateRendererTest {
     Path template =
         Files.writeString(
             folder.resolve("a.peb"), "{{ ['aa', 'ba'] | join('-') | replace({'a': 'xy'}) }}");
-    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.cluster()))
+    assertThat(
+            Snapshots.text(
+                new TemplateRenderer(template, PublishedConfig.none()), Snapshots.cluster()))
         .isEqualTo("xyxy-bxy");
   }
 }

@@ -23,7 +23,8 @@ class TemplatesPageTest {
   @TempDir Path folder;
 
   private TemplateRenderer renderer(String template) throws IOException {
-    return new TemplateRenderer(Files.writeString(folder.resolve("x.peb"), template));
+    return new TemplateRenderer(
+        Files.writeString(folder.resolve("x.peb"), template), PublishedConfig.none());
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -26,7 +27,9 @@ public final class FrozenPeer {
   private final BlockingQueue<String> sent = new LinkedBlockingQueue<>();
   private final PeerMessages messages =
       new PeerMessages(
-          (to, message) -> sent.add(new String(message, StandardCharsets.UTF_8)), node -> true);
+          Scheduler.SYSTEM,
+          (to, message) -> sent.add(new String(message, StandardCharsets.UTF_8)),
+          node -> true);
   private final Snapshot snapshot;
 
   /** Creates the channel of the node {@code self}. */

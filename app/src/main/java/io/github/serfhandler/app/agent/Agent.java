@@ -8,6 +8,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.replication.NodeRecords;
@@ -36,7 +37,7 @@ final class Agent implements AutoCloseable {
   private final StatusModule status;
   private final DiscoveryModule discovery;
   private final Runnable wake;
-  private final WorkerThread evaluation = WorkerThread.shared();
+  private final WorkerThread evaluation;
   private final HeapTrimmer heap = new HeapTrimmer();
 
   /** The last internal error of each stage of discovery that is failing. */
@@ -62,10 +63,19 @@ final class Agent implements AutoCloseable {
       AgentModule daemon,
       Runnable wake)
       throws IOException, InterruptedException {
+    this.evaluation = state.scheduler().worker(Activity.PROBLEMS);
     FileStore store = Factories.store(Context::warn);
-    context = new Context(settings, workload, connection, state, timing, store, new NodeRecords());
+    context =
+        new Context(
+            settings,
+            workload,
+            connection,
+            state,
+            timing,
+            store,
+            new NodeRecords(state.scheduler()::nanoTime));
     this.wake = wake;
-    registry = new Registry(wake, evaluation::signal);
+    registry = new Registry(context.scheduler(), wake, evaluation::signal);
     boolean started = false;
     try {
       status = registry.add(new StatusModule(context));
@@ -88,8 +98,7 @@ final class Agent implements AutoCloseable {
           task -> guarded("members", task),
           task -> guarded("snapshots", watched("snapshots", task)));
       registry.lifecycle.add(Part.DISCOVERY, evaluation::close);
-      evaluation.startWithoutDisk(
-          "problems", watched("problems", registry.inMemory::run), Daemon.LOG);
+      evaluation.start(watched("problems", registry.inMemory::run), Daemon.LOG);
       started = true;
     } finally {
       if (!started) {

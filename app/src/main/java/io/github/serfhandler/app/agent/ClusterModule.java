@@ -12,7 +12,6 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.render.ServiceName;
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,20 +27,18 @@ record ClusterModule(
   public void register(Registry registry) {
     ClusterMonitor cluster = context.state().cluster();
     cluster.reportFailOpen(context.settings().value(SettingsTable.FAIL_OPEN));
-    cluster.attach(
-        context.stateFile(KnownNodes.FILE), replica.map(ClusterModule::freshness).orElse(null));
+    cluster.attach(context.stateFile(KnownNodes.FILE), replica.map(this::freshness).orElse(null));
     registry.lifecycle.add(Part.CLUSTER, cluster::detach);
     Optional<List<ServiceName>> uses = context.settings().get(SettingsTable.USES);
     cluster.reach().configure(uses, context.workload().files(), files::unreached);
     MemberSurvey survey =
         new MemberSurvey(
+            context.scheduler(),
             context::newClient,
             cluster.memory(),
             context.state().budget(),
             peers,
             introduction(),
-            Clock.systemUTC(),
-            System::nanoTime,
             Daemon.LOG);
     registry.lifecycle.add(Part.CLUSTER, survey::close);
     registry.listen(Stage.CLUSTER, cluster, survey);
@@ -56,8 +53,8 @@ record ClusterModule(
     return context.state().services().size() > 0 ? Introduction.RECORD : Introduction.PROBE;
   }
 
-  private static ConfigFreshness freshness(Replica replica) {
-    ConfigFreshness freshness = new ConfigFreshness(replica, System::nanoTime);
+  private ConfigFreshness freshness(Replica replica) {
+    ConfigFreshness freshness = new ConfigFreshness(context.scheduler(), replica);
     replica.addListener(freshness);
     return freshness;
   }

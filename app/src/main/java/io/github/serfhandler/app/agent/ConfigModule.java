@@ -79,6 +79,7 @@ final class ConfigModule implements AgentModule {
 
   private ConfigSync openSync(PeerMessages peers) {
     return new ConfigSync(
+        context.scheduler(),
         new SyncSettings(
             settings.value(SettingsTable.CONFIG_SYNC_MAX),
             Factories.limits(settings),
@@ -93,7 +94,6 @@ final class ConfigModule implements AgentModule {
         () -> !context.state().cluster().known().nodes().isEmpty(),
         context.store(),
         context.confDir(),
-        System::nanoTime,
         System.getLogger("io.github.serfhandler.sync"));
   }
 

@@ -7,6 +7,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.NodeRecords;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -32,6 +33,10 @@ record Context(
 
   static void warn(String text) {
     Daemon.LOG.log(Level.WARNING, text);
+  }
+
+  Scheduler scheduler() {
+    return state.scheduler();
   }
 
   SerfClient client() {

@@ -38,6 +38,7 @@ import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.FileEvents;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -72,10 +73,11 @@ public final class Daemon {
 
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
 
+  private final Scheduler scheduler;
   private final StopSignal stop;
   private final Function<Settings, Workload> planner;
   private final Timing timing;
-  private final DaemonState state = DaemonState.create(this::client, this::stats);
+  private final DaemonState state;
 
   /** Registers the problems of the process with each agent. */
   private final AgentModule reports;
@@ -92,11 +94,14 @@ public final class Daemon {
   private @Nullable AgentLock lock;
 
   private Daemon(
+      Scheduler scheduler,
       StopSignal stop,
       Function<Settings, Workload> planner,
       Settings settings,
       Timing timing,
       BackgroundLog log) {
+    this.scheduler = scheduler;
+    this.state = DaemonState.create(scheduler, this::client, this::stats);
     this.stop = stop;
     this.timing = timing;
     this.planner = planner;
@@ -123,7 +128,7 @@ public final class Daemon {
           problems.collect(sink);
         });
     metrics.source("log", log::collect);
-    RecentIncidents incidents = new RecentIncidents(System::nanoTime);
+    RecentIncidents incidents = new RecentIncidents(scheduler::nanoTime);
     StderrLoggerFinder.onIncident(incidents::add);
 
     long exitedAt = memoryFile(settings).read(0L, JsonValue::asLong);
@@ -190,9 +195,10 @@ public final class Daemon {
     invocation.err().print(greeting.apply(work));
     invocation.err().flush();
     warn(settings);
-    try (BackgroundLog log = BackgroundLog.install()) {
+    Scheduler scheduler = Scheduler.SYSTEM;
+    try (BackgroundLog log = BackgroundLog.install(scheduler)) {
       stop.beforeHalt(() -> logAbandonedWrite(log));
-      return new Daemon(stop, planner, settings, timing, log).run(settings, work);
+      return new Daemon(scheduler, stop, planner, settings, timing, log).run(settings, work);
     } catch (InterruptedException e) {
       if (stop.requested()) {
         return ExitStatus.DONE;
@@ -202,7 +208,7 @@ public final class Daemon {
       throw new FailedException(String.valueOf(e.getMessage()));
     } catch (RuntimeException | Error e) {
       if (OutOfMemory.isCauseOf(e)) {
-        memoryFile(settings).writeUnsynced(Long.toString(System.currentTimeMillis()));
+        memoryFile(settings).writeUnsynced(Long.toString(scheduler.clock().millis()));
       }
       throw e;
     }
@@ -385,11 +391,11 @@ public final class Daemon {
       lock.markStopping();
     }
     Duration limit = plan.settings().value(SettingsTable.HANDLERS_TIMEOUT);
-    long begin = System.nanoTime();
+    long begin = scheduler.nanoTime();
     boolean logged = false;
     while (!running.finish(/* last= */ true)) {
       if (stop.isUrgent()
-          || System.nanoTime() - begin > limit.toNanos()
+          || scheduler.nanoTime() - begin > limit.toNanos()
           || SelfRestart.hasOnlyRestartChildren()) {
         running.stopNow();
         return;
@@ -403,10 +409,10 @@ public final class Daemon {
       }
       boolean unused = stop.await(shorter(running.step(), SHUTDOWN_POLL_INTERVAL));
     }
-    long ended = System.nanoTime();
+    long ended = scheduler.nanoTime();
     logged = false;
     while (!connection.finish()) {
-      if (!logged && System.nanoTime() - ended > LOG_AFTER_NANOS) {
+      if (!logged && scheduler.nanoTime() - ended > LOG_AFTER_NANOS) {
         logged = true;
         LOG.log(
             Level.INFO,
@@ -485,9 +491,11 @@ public final class Daemon {
     }
   }
 
-  private static AgentConnection connect(Settings settings) {
+  private AgentConnection connect(Settings settings) {
     return new AgentConnection(
-        Factories.client(settings), System.getLogger(SerfHandlerProxy.class.getPackageName()));
+        scheduler,
+        Factories.client(settings),
+        System.getLogger(SerfHandlerProxy.class.getPackageName()));
   }
 
   private static String oneLine(RuntimeException e) {

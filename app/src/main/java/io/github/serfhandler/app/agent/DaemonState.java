@@ -16,6 +16,7 @@ import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.rollout.TrafficResponder;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.registry.CheckRequests;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.time.Clock;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
 
 /** The objects that survive a reload of the settings. Each of them is thread-safe. */
 record DaemonState(
+    Scheduler scheduler,
     Metrics metrics,
     LocalServices services,
     NetworkServices network,
@@ -44,35 +46,37 @@ record DaemonState(
    * @param clients opens a new client of the Serf agent for each call
    * @param stats requests the statistics of the Serf agent over the daemon's connection
    */
-  static DaemonState create(Supplier<SerfClient> clients, Supplier<AgentStats> stats) {
-    GossipBudget budget = new GossipBudget(stats, System::nanoTime, new Random());
-    Clock clock = Clock.systemUTC();
-    Metrics metrics = new Metrics(clock, System::nanoTime);
-    LocalServices services = new LocalServices(clock);
-    LocalConfiguration configuration = new LocalConfiguration();
+  static DaemonState create(
+      Scheduler scheduler, Supplier<SerfClient> clients, Supplier<AgentStats> stats) {
+    GossipBudget budget = new GossipBudget(stats, scheduler::nanoTime, new Random());
+    Clock clock = scheduler.clock();
+    Metrics metrics = new Metrics(clock, scheduler::nanoTime);
+    LocalServices services = new LocalServices(scheduler);
+    LocalConfiguration configuration = new LocalConfiguration(scheduler);
     ProblemList problems = new ProblemList(clock);
     ClusterMonitor cluster =
-        new ClusterMonitor(
-            clients, budget, problems, Cli.version(), clock, System::nanoTime, Daemon.LOG);
-    History history = new History(clock);
+        new ClusterMonitor(scheduler, clients, budget, problems, Cli.version(), Daemon.LOG);
+    History history = new History(scheduler);
     NetworkServices network =
-        new NetworkServices(metrics, services, configuration, problems, cluster, history);
-    RequestMonitor requests = new RequestMonitor(Context.log(ManagedFiles.class));
+        new NetworkServices(
+            scheduler, metrics, services, configuration, problems, cluster, history);
+    RequestMonitor requests = new RequestMonitor(scheduler, Context.log(ManagedFiles.class));
     return new DaemonState(
+        scheduler,
         metrics,
         services,
         network,
         configuration,
         problems,
         cluster,
-        new SerfKey(),
+        new SerfKey(scheduler::nanoTime),
         budget,
         history,
         new ChangeRecorder(history),
         requests,
-        new TrafficResponder(requests),
-        new ConnectionMonitor(Context.log(ManagedFiles.class)),
-        Watchdog.ofThisProcess());
+        new TrafficResponder(scheduler, requests),
+        new ConnectionMonitor(scheduler, Context.log(ManagedFiles.class)),
+        Watchdog.ofThisProcess(scheduler));
   }
 
   CheckRequests checkRequests() {

@@ -17,6 +17,7 @@ import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.SnapshotPipeline;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.CpuShortage;
 import java.time.Duration;
@@ -36,14 +37,16 @@ final class DiscoveryModule implements AgentModule {
 
   private final MembershipPoller poller;
   final SnapshotPipeline pipeline;
-  private final WorkerThread polling = new WorkerThread();
-  private final WorkerThread building = new WorkerThread();
+  private final WorkerThread polling;
+  private final WorkerThread building;
   private final Context context;
 
   private final CatalogMetadata metadata;
   private final SelectionModule selection;
 
   DiscoveryModule(Context context, Registry registry, Runnable wake) {
+    this.polling = context.scheduler().worker(Activity.MEMBERS);
+    this.building = context.scheduler().worker(Activity.SNAPSHOTS);
     this.context = context;
 
     Settings settings = context.settings();
@@ -57,12 +60,17 @@ final class DiscoveryModule implements AgentModule {
             tags -> metadata.apply(context.records().apply(tags)),
             metadata::apply,
             isAgent ? context.state().services()::missingIn : null,
-            NodeDistances.forDaemon(client::coordinate, System::nanoTime),
+            NodeDistances.forDaemon(client::coordinate, context.scheduler()::nanoTime),
             selection);
     RetentionModule retention = registry.add(new RetentionModule(context, this::refresh));
     Discovery discovery =
         Factories.discovery(
-            settings, files, context.store(), sources.with(retention), Context::warn);
+            context.scheduler(),
+            settings,
+            files,
+            context.store(),
+            sources.with(retention),
+            Context::warn);
     FollowSettings intervals = intervals(settings, files);
     GossipBudget budget = context.state().budget();
     Supplier<List<Member>> members =
@@ -72,10 +80,20 @@ final class DiscoveryModule implements AgentModule {
         };
     pipeline =
         new SnapshotPipeline(
-            discovery, registry.listeners(), System::nanoTime, WRITE_DELAY, building::signal, wake);
+            discovery,
+            registry.listeners(),
+            context.scheduler()::nanoTime,
+            WRITE_DELAY,
+            building::signal,
+            wake);
     poller =
         new MembershipPoller(
-            budget::readStats, members, pipeline, intervals, System::nanoTime, new CpuShortage());
+            budget::readStats,
+            members,
+            pipeline,
+            intervals,
+            context.scheduler()::nanoTime,
+            new CpuShortage());
   }
 
   private static FollowSettings intervals(Settings settings, List<FileSpec> files) {
@@ -120,8 +138,8 @@ final class DiscoveryModule implements AgentModule {
 
   /** Starts the threads, each with a wrapper for its task. */
   void start(UnaryOperator<WorkerThread.Task> polls, UnaryOperator<WorkerThread.Task> builds) {
-    building.startWithoutDisk("snapshots", builds.apply(pipeline::build), Daemon.LOG);
-    polling.startWithoutDisk("members", polls.apply(() -> poller.step().toNanos()), Daemon.LOG);
+    building.start(builds.apply(pipeline::build), Daemon.LOG);
+    polling.start(polls.apply(() -> poller.step().toNanos()), Daemon.LOG);
   }
 
   private void stop() {

@@ -29,7 +29,8 @@ record DockerModule(Context context) implements AgentModule {
       return;
     }
     ContainerWatcher watcher =
-        new ContainerWatcher(socket.get(), registrar, context.stateFile("containers.json"));
+        new ContainerWatcher(
+            context.scheduler(), socket.get(), registrar, context.stateFile("containers.json"));
     registry.lifecycle.add(Part.CONTAINERS, watcher::close);
     registry.listen(Stage.SERVICES, watcher);
     registry.report("containers", context.timing().restartGrace(), watcher::problems);

@@ -27,9 +27,11 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
     this.context = context;
     System.Logger ruleLog = System.getLogger("io.github.serfhandler.rule");
     commands = new ChangeCommands(rules, context.store(), context.confDir(), ruleLog);
-    programs = new SupervisedPrograms(context.confDir(), context.store(), Daemon.LOG);
+    programs =
+        new SupervisedPrograms(context.scheduler(), context.confDir(), context.store(), Daemon.LOG);
     files =
         ManagedFiles.start(
+            context.scheduler(),
             context.workload().files(),
             commands.followUps(),
             programs,

@@ -34,6 +34,7 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     this.context = context;
     handlers =
         new AgentHandlers(
+            context.scheduler(),
             context.connection(),
             proxy,
             HandlerLimits.of(

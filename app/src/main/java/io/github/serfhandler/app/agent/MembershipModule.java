@@ -18,8 +18,7 @@ import io.github.serfhandler.membership.LeftoverTags;
 import io.github.serfhandler.membership.NamesakeFinder;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.Rejoiner;
-import io.github.serfhandler.schedule.WorkerThread;
-import java.time.Clock;
+import io.github.serfhandler.schedule.Activity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +38,11 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
     ClusterMonitor cluster = context.state().cluster();
     NodeRemovals removals =
         new NodeRemovals(
-            context::newClient, context.state().budget(), cluster.memory()::forget, log());
+            context.scheduler(),
+            context::newClient,
+            context.state().budget(),
+            cluster.memory()::forget,
+            log());
     registry.lifecycle.add(Part.CLUSTER, removals::close);
     registry.userEvents.add(removals::received);
     MembershipRecorder recorder =
@@ -68,6 +71,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
   private void reapEphemeralNodes(KeyringFile keyring, Registry registry) {
     EphemeralReaper reaper =
         new EphemeralReaper(
+            context.scheduler(),
             context.state().cluster().memory(),
             context::newClient,
             keyring::current,
@@ -80,7 +84,8 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
   }
 
   private NamesakeFinder namesakeFinder(Registry registry) {
-    ThreadPoolExecutor responder = WorkerThread.executor("namesakes", /* maxTasks= */ 16);
+    ThreadPoolExecutor responder =
+        context.scheduler().executor(Activity.NAMESAKES, /* maxTasks= */ 16);
     // The requester treats a dropped response like a lost message.
     responder.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     registry.lifecycle.add(Part.CLUSTER, responder::shutdown);
@@ -89,10 +94,10 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
         peers,
         responder,
         NamesakeFinder.TIMEOUT,
-        System::nanoTime);
+        context.scheduler()::nanoTime);
   }
 
-  private static void admit(
+  private void admit(
       KeyringFile keyring,
       NamesakeFinder namesakes,
       MembershipRecorder recorder,
@@ -100,7 +105,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
       Registry registry) {
     JoinEndpoint endpoint =
         new JoinEndpoint(
-            keyring::current, namesakes::find, recorder::admitted, Clock.systemUTC(), log());
+            context.scheduler(), keyring::current, namesakes::find, recorder::admitted, log());
     peerPort.route(JoinEndpoint.PATH, JoinEndpoint.MAX_BYTES, endpoint::respond);
     registry.listen(
         Stage.CLUSTER,

@@ -13,7 +13,6 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.service.legacy.MetadataPublisher;
 import io.github.serfhandler.service.legacy.MetadataPublisher.Demand;
 import io.github.serfhandler.service.replication.LocalRecord;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -28,12 +27,12 @@ final class MetadataModule implements AgentModule {
     context.state().services().signs(signs);
     publisher =
         new MetadataPublisher(
+            context.scheduler(),
             () -> demand(context.state().cluster().known()),
             context.state().budget(),
             config.replica,
             update -> signed(config, update, signs),
             config.sync.orElse(null),
-            Clock.systemUTC(),
             Math::random,
             System.getLogger("io.github.serfhandler.health"));
     record.addListener(publisher::show);

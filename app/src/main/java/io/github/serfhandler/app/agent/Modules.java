@@ -52,7 +52,7 @@ final class Modules {
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);
     modules.add(new RolloutModule(context, config.replica, files, rules));
-    modules.add(new PurgeModule(config.replica));
+    modules.add(new PurgeModule(context.scheduler(), config.replica));
     NetworkModule network =
         modules.add(NetworkModule.withEvents(context, files, config, handlers, sources));
     modules.add(new HistoryModule(network, Optional.of(config.replica)));
@@ -90,7 +90,7 @@ final class Modules {
     modules.add(new HandlerModule(context, proxy, config, context.timing().watchResponseDelay()));
     modules.add(new SourceModule(context, config));
     files.subscribeTo(config.replica);
-    modules.add(new PurgeModule(config.replica));
+    modules.add(new PurgeModule(context.scheduler(), config.replica));
     modules.add(new CompletenessModule(context, () -> Cause.NOT_REQUESTED));
   }
 }

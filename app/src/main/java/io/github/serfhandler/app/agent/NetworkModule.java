@@ -75,7 +75,11 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
     if (path.isPresent()) {
       MetricsFile file =
           new MetricsFile(
-              path.get(), context.state().metrics(), context.store(), System::nanoTime, Daemon.LOG);
+              path.get(),
+              context.state().metrics(),
+              context.store(),
+              context.scheduler()::nanoTime,
+              Daemon.LOG);
       registry.report("metrics file", Duration.ZERO, file::problems);
       registry.onDisk.add("metrics", Duration.ZERO, file::update);
     }

@@ -3,6 +3,8 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.config.Purges;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 
@@ -11,12 +13,13 @@ final class PurgeModule implements AgentModule {
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
 
   private final Purges purges;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   /** Confined to the worker. */
   private boolean isSwept;
 
-  PurgeModule(Replica replica) {
+  PurgeModule(Scheduler scheduler, Replica replica) {
+    this.worker = scheduler.worker(Activity.CONFIG_PURGE);
     purges = replica.purges();
   }
 
@@ -25,7 +28,7 @@ final class PurgeModule implements AgentModule {
     registry.lifecycle.add(Lifecycle.Part.CONFIG_SYNC, worker::close);
     purges.onFailure(worker::signal);
     registry.report("purges", Duration.ZERO, purges::problems);
-    worker.start("config-purge", this::step, Daemon.LOG);
+    worker.start(this::step, Daemon.LOG);
   }
 
   private long step() throws InterruptedException {

@@ -6,6 +6,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.MetricSink;
 import java.time.Duration;
@@ -44,6 +45,7 @@ final class Registry {
   /** The minimum time between two runs of a task that saves or reports the daemon's state. */
   static final Duration SPACING = Duration.ofSeconds(1);
 
+  private final Scheduler scheduler;
   final Lifecycle lifecycle = new Lifecycle();
 
   /** The sources of metrics, which any thread may call. */
@@ -67,9 +69,10 @@ final class Registry {
   private final Map<Stage, List<SnapshotListener>> listeners = new EnumMap<>(Stage.class);
   private final List<Supplier<List<Problem>>> problems = new ArrayList<>();
 
-  Registry(Runnable wakeMain, Runnable wakeEvaluation) {
-    onDisk = new Reactions(System::nanoTime, ReactiveWorker.DELAY, wakeMain);
-    inMemory = new Reactions(System::nanoTime, ReactiveWorker.DELAY, wakeEvaluation);
+  Registry(Scheduler scheduler, Runnable wakeMain, Runnable wakeEvaluation) {
+    this.scheduler = scheduler;
+    onDisk = new Reactions(scheduler::nanoTime, ReactiveWorker.DELAY, wakeMain);
+    inMemory = new Reactions(scheduler::nanoTime, ReactiveWorker.DELAY, wakeEvaluation);
   }
 
   /** Registers a module, and returns it for the modules that depend on it. */
@@ -105,7 +108,7 @@ final class Registry {
 
   private void add(
       Reactions tasks, String name, Duration gracePeriod, Supplier<List<Problem>> source) {
-    ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, System::nanoTime);
+    ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, scheduler::nanoTime);
     Tracked<List<Problem>> lasting = new Tracked<>(List.of());
     problems.add(lasting::get);
     tasks.add(

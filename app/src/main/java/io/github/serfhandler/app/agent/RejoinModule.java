@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +57,11 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
   public void register(Registry registry) {
     AddressWatch watch =
         new AddressWatch(
-            context.settings(), context.stateFile(NodeAddress.FILE), this::withdraw, log);
+            context.scheduler(),
+            context.settings(),
+            context.stateFile(NodeAddress.FILE),
+            this::withdraw,
+            log);
     registry.lifecycle.add(Part.CLUSTER, watch::close);
     registry.listen(Stage.CLUSTER, watch);
     registry.report("address", Duration.ZERO, watch::problems);
@@ -66,6 +69,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     keyring.ifPresent(file -> rejoin(file, registry));
     Reconnector reconnector =
         new Reconnector(
+            context.scheduler(),
             context.state().cluster()::known,
             context::newClient,
             keyring.map(file -> file::current),
@@ -77,9 +81,10 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
 
   private void rejoin(KeyringFile keyring, Registry registry) {
     IdentityGuard guard =
-        new IdentityGuard(context.stateFile(NodeIdentity.FILE), this, Clock.systemUTC());
+        new IdentityGuard(context.stateFile(NodeIdentity.FILE), this, context.scheduler().clock());
     Rejoiner rejoiner =
         new Rejoiner(
+            context.scheduler(),
             context.state().cluster()::known,
             context::newClient,
             keyring::current,

@@ -34,11 +34,26 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
     Supplier<List<byte[]>> keyring =
         () -> file.map(one -> one.current().decoded()).orElse(List.of());
     messages =
-        new DirectMessages(context.client(), state.serfKey(), keyring, state.budget(), Daemon.LOG);
+        new DirectMessages(
+            context.scheduler(),
+            context.client(),
+            state.serfKey(),
+            keyring,
+            state.budget(),
+            Daemon.LOG);
     exchange =
         new RecordExchange(
-            messages, state.cluster(), context.records(), context.store(), context.confDir());
-    peers = new PeerMessages(messages::send, node -> state.cluster().known().mayBeCurrent(node));
+            context.scheduler(),
+            messages,
+            state.cluster(),
+            context.records(),
+            context.store(),
+            context.confDir());
+    peers =
+        new PeerMessages(
+            context.scheduler(),
+            messages::send,
+            node -> state.cluster().known().mayBeCurrent(node));
   }
 
   @Override
@@ -65,7 +80,7 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
             exchange.received(payload);
           }
         });
-    EventRelay relay = new EventRelay(messages);
+    EventRelay relay = new EventRelay(context.scheduler(), messages);
     registry.listen(Stage.REPLICATION, exchange, relay, this);
     registry.userEvents.add(relay::received);
     registry.report("direct messages", context.timing().retryGrace(), this::messageProblems);

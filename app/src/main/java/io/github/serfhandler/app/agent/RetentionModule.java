@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.AddressCheck;
 import io.github.serfhandler.discovery.ReassignedAddresses;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Names;
@@ -17,7 +18,7 @@ import java.util.Set;
 final class RetentionModule implements AgentModule, AddressCheck {
   private final ReassignedAddresses addresses;
   private final Runnable refresh;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final Tracked<List<Loss>> lastLosses = new Tracked<>(List.of());
 
   /**
@@ -26,6 +27,7 @@ final class RetentionModule implements AgentModule, AddressCheck {
    * @param refresh requests a discovery pass; any thread may call it
    */
   RetentionModule(Context context, Runnable refresh) {
+    this.worker = context.scheduler().worker(Activity.LOST_NODES);
     this.refresh = refresh;
     addresses = new ReassignedAddresses(context.store(), context.confDir());
     addresses.restore();
@@ -47,7 +49,7 @@ final class RetentionModule implements AgentModule, AddressCheck {
     boolean wasProbing = addresses.needsProbes();
     Set<String> nodes = addresses.reassigned(self, catalog, losses, /* mayBlock= */ false);
     if (addresses.needsProbes() && !wasProbing) {
-      worker.startWithoutDisk("lost-nodes", () -> addresses.probe(refresh), Daemon.LOG);
+      worker.start(() -> addresses.probe(refresh), Daemon.LOG);
       worker.signal();
     }
     if (!nodes.isEmpty()) {

@@ -11,7 +11,6 @@ import io.github.serfhandler.history.Change;
 import io.github.serfhandler.rollout.NodeEffects;
 import io.github.serfhandler.rollout.NodeRollouts;
 import io.github.serfhandler.run.SupervisedPrograms;
-import java.time.Clock;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -31,11 +30,10 @@ final class RolloutModule implements AgentModule, SnapshotListener {
         key -> rules.stream().anyMatch(rule -> rule.run().isPresent() && rule.match().matches(key));
     rollouts =
         new NodeRollouts(
+            context.scheduler(),
             replica,
             new NodeEffects(files.files, hasCommand, context.state().services()),
             context.timing().stagingDelay(),
-            Clock.systemUTC(),
-            System::nanoTime,
             System.getLogger("io.github.serfhandler.rollout"));
     rollouts.start();
   }

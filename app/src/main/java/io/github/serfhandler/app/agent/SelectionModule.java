@@ -15,7 +15,6 @@ import io.github.serfhandler.discovery.ReachabilityFile;
 import io.github.serfhandler.discovery.ZoneProblems;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.schedule.Tracked;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +47,7 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
     this.refresh = refresh;
     zones = Factories.zones(settings);
     monitor = context.state().cluster().reach();
-    file = new ReachabilityFile(context.store(), context.confDir(), Clock.systemUTC());
+    file = new ReachabilityFile(context.store(), context.confDir(), context.scheduler().clock());
     isChecking = settings.value(SettingsTable.GUARD) && context.workload().mode() != Mode.WATCH;
     uses =
         settings

@@ -21,12 +21,12 @@ final class ServiceModule implements AgentModule {
     services.configure(context.settings().value(SettingsTable.SERVICES));
     monitor =
         new ServiceMonitor(
+            context.scheduler(),
             services,
             context.client(),
             context.state().budget(),
             context.store(),
-            context.confDir(),
-            System.nanoTime());
+            context.confDir());
     services.saveInBackground();
     services.drainer().endShutdown();
     if (context.settings().value(SettingsTable.WATCH_PORTS)) {

@@ -34,6 +34,7 @@ final class SourceModule implements AgentModule {
   private Sources open(Replica replica, ConfigSync sync) {
     Settings settings = context.settings();
     return new Sources(
+        context.scheduler(),
         context.workload().sources(),
         new Sources.PublishSettings(
             settings.value(SettingsTable.WATCH_DELETES),
@@ -50,12 +51,16 @@ final class SourceModule implements AgentModule {
 
   private RolloutQueue rollouts(Settings settings, Replica replica) {
     return new RolloutQueue(
+        context.scheduler(),
         RolloutCoordinator.Host.of(
+            context.scheduler(),
             context.client(),
             context.state().services()::complete,
             members ->
                 SerfOnlyNodes.of(
-                    members, ClusterReport.knownNodes(settings), System.currentTimeMillis()),
+                    members,
+                    ClusterReport.knownNodes(settings),
+                    context.scheduler().clock().millis()),
             update -> replica.store().offer(update)),
         new RolloutCoordinator.Options(
             context.timing().sourceSoak(),

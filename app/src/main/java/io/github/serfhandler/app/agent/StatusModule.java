@@ -26,7 +26,6 @@ import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -48,9 +47,10 @@ final class StatusModule implements AgentModule, SnapshotListener {
   /** Whether the Serf agent rejected the RPC key in the last step. */
   private volatile boolean isKeyRejected;
 
-  private long nextKeyAttempt = System.nanoTime();
+  private long nextKeyAttempt;
 
   StatusModule(Context context) {
+    this.nextKeyAttempt = context.scheduler().nanoTime();
     this.context = context;
     Settings settings = context.settings();
     List<FileSpec> files = context.workload().files();
@@ -59,17 +59,18 @@ final class StatusModule implements AgentModule, SnapshotListener {
     warnings = new SnapshotWarnings(settings, files);
     rejectedJoins =
         new RejectedJoins(
-            () -> context.state().cluster().known().nodes().isEmpty(), System::nanoTime);
+            () -> context.state().cluster().known().nodes().isEmpty(),
+            context.scheduler()::nanoTime);
     conflict =
         new NameConflict(
+            context.scheduler(),
             context.client(),
-            System::nanoTime,
             NodeAddress.isManaged(settings),
             rejectedJoins::logged);
     logger =
         new ChangeLogger(
             Daemon.LOG,
-            Clock.systemUTC(),
+            context.scheduler().clock(),
             settings.text(SettingsTable.RPC_ADDR),
             settings.fileVersion(),
             statusFile,
@@ -163,7 +164,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
    * changed, so that a reload is safe. True at most once in {@link Timing#keyRetry}.
    */
   boolean hasNewKey() {
-    long now = System.nanoTime();
+    long now = context.scheduler().nanoTime();
     if (!isKeyRejected || now - nextKeyAttempt < 0 || !machine.hasOnlyNewSecrets()) {
       return false;
     }

@@ -4,7 +4,9 @@ import io.github.serfhandler.exec.HeartbeatSender;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.RunQueueWait;
@@ -15,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,9 +45,9 @@ final class Watchdog implements AutoCloseable {
   /** A step in progress. */
   private record Step(Thread thread, long begin) {}
 
+  private final Scheduler scheduler;
   private final Map<String, Step> steps = new ConcurrentHashMap<>();
-  private final WorkerThread worker = WorkerThread.shared();
-  private final LongSupplier nanoTime;
+  private final WorkerThread worker;
   private final BooleanSupplier isWaiting;
   private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
@@ -64,21 +65,21 @@ final class Watchdog implements AutoCloseable {
    * @param isWaiting returns whether the process has waited for its disk or for CPU time since the
    *     last call
    */
-  Watchdog(LongSupplier nanoTime, BooleanSupplier isWaiting) {
-    this.nanoTime = nanoTime;
+  Watchdog(Scheduler scheduler, BooleanSupplier isWaiting) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.WATCHDOG);
     this.isWaiting = isWaiting;
   }
 
-  static Watchdog ofThisProcess() {
+  static Watchdog ofThisProcess(Scheduler scheduler) {
     RunQueueWait cpu = new RunQueueWait();
-    return new Watchdog(
-        System::nanoTime, () -> cpu.isMostOfTheTime() || DiskAccess.stalled().isPresent());
+    return new Watchdog(scheduler, () -> cpu.isMostOfTheTime() || DiskAccess.stalled().isPresent());
   }
 
   /** Wraps a task whose steps are short unless the daemon hangs. */
   WorkerThread.Task watch(String name, WorkerThread.Task task) {
     return () -> {
-      Step step = new Step(Thread.currentThread(), nanoTime.getAsLong());
+      Step step = new Step(Thread.currentThread(), scheduler.nanoTime());
       steps.put(name, step);
       try {
         return task.run();
@@ -105,7 +106,6 @@ final class Watchdog implements AutoCloseable {
     HeartbeatSender systemd = new HeartbeatSender(socket, micros);
     sender = systemd;
     worker.start(
-        "watchdog",
         () -> {
           if (beginsMeasuring()) {
             return Math.min(RETRY.toNanos(), interval / 2);
@@ -134,7 +134,7 @@ final class Watchdog implements AutoCloseable {
   }
 
   private boolean isOverdue(Step step) {
-    return nanoTime.getAsLong() - step.begin >= OVERDUE.toNanos();
+    return scheduler.nanoTime() - step.begin >= OVERDUE.toNanos();
   }
 
   /** Returns whether a step hangs, and logs where. Call {@link #beginsMeasuring} first. */

@@ -15,6 +15,8 @@ import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Scheduler;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -40,24 +42,22 @@ public final class RelayRoutes implements AutoCloseable {
   static final String MEMBERS = "/command/serf/members";
   static final String QUERY = "/command/serf/query";
 
+  private final Scheduler scheduler;
   private final Supplier<SerfClient> agent;
-  private final RelayQuota quota = new RelayQuota(System.nanoTime());
+  private final RelayQuota quota;
 
   /** Runs each request on its own thread. The quota limits their number. */
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "api-relay");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(DaemonThreads.named("api-relay"));
 
   /**
    * Creates the routes.
    *
    * @param agent returns a new client for the Serf agent, which is closed after use
    */
-  public RelayRoutes(Supplier<SerfClient> agent) {
+  public RelayRoutes(Scheduler scheduler, Supplier<SerfClient> agent) {
+    this.scheduler = scheduler;
+    this.quota = new RelayQuota(scheduler.nanoTime());
     this.agent = agent;
   }
 
@@ -88,7 +88,7 @@ public final class RelayRoutes implements AutoCloseable {
     if (user.isEmpty()) {
       throw new HttpException(403, "only local users may use this route, through api.socket");
     }
-    if (!quota.tryAcquire(user, cost, System.nanoTime())) {
+    if (!quota.tryAcquire(user, cost, scheduler.nanoTime())) {
       throw new HttpException(429, "too many requests for the Serf agent; try again later");
     }
     try {

@@ -18,12 +18,12 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.managed.FilePreview;
 import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.source.ValueFormat;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class SettingsCheck {
    * @throws SettingsException if they do not fit
    */
   public static void requireServicesFit(Settings settings) {
-    LocalServices saved = new LocalServices(Clock.systemUTC());
+    LocalServices saved = new LocalServices(Scheduler.SYSTEM);
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     if (LocalServices.hasReadableRegistrations(confDir)) {
       saved.open(Factories.store(notice -> {}), confDir);

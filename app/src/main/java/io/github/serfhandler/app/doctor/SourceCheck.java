@@ -2,6 +2,7 @@ package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.SourceEntry;
@@ -58,8 +59,7 @@ final class SourceCheck implements SourceFeed {
       return; // The daemon syncs from this source and has already reported its problem.
     }
     FutureTask<SourceCheck> task = new FutureTask<>(() -> new SourceCheck().list(source));
-    Thread thread = new Thread(task, "doctor-watch");
-    thread.setDaemon(true);
+    Thread thread = DaemonThreads.create("doctor-watch", task);
     // Libraries in a user's jar load their classes through the context class loader.
     thread.setContextClassLoader(source.getClass().getClassLoader());
     thread.start();

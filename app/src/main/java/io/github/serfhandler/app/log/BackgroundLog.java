@@ -6,9 +6,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
-import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.MetricSink;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,7 +22,6 @@ import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,12 +42,12 @@ public final class BackgroundLog extends OutputStream {
           .because("its standard error is not being read, so log lines are delayed or dropped")
           .fix("check journald, the container's log driver, or the disk of the log file");
 
+  private final Scheduler scheduler;
   private final Trigger starts = new Trigger();
   private final OutputStream target;
-  private final LongSupplier nanoTime;
 
   /** Has a thread only while there is something to write, and for a short time afterwards. */
-  private final ThreadPoolExecutor writer = WorkerThread.executor("log", /* maxTasks= */ 1);
+  private final ThreadPoolExecutor writer;
 
   @GuardedBy("this")
   private final Queue<byte[]> entries = new ArrayDeque<>();
@@ -66,15 +66,16 @@ public final class BackgroundLog extends OutputStream {
   @GuardedBy("this")
   private @Nullable Long busySince;
 
-  BackgroundLog(OutputStream target, LongSupplier nanoTime) {
+  BackgroundLog(Scheduler scheduler, OutputStream target) {
+    this.scheduler = scheduler;
+    this.writer = scheduler.executor(Activity.LOG, /* maxTasks= */ 1);
     this.target = target;
-    this.nanoTime = nanoTime;
     writer.setKeepAliveTime(2, TimeUnit.SECONDS);
   }
 
   /** Sends the entries of all loggers through a new instance, until it is closed. */
-  public static BackgroundLog install() {
-    BackgroundLog log = new BackgroundLog(StderrLoggerFinder.target, System::nanoTime);
+  public static BackgroundLog install(Scheduler scheduler) {
+    BackgroundLog log = new BackgroundLog(scheduler, StderrLoggerFinder.target);
     StderrLoggerFinder.redirect(log);
     return log;
   }
@@ -96,7 +97,7 @@ public final class BackgroundLog extends OutputStream {
     if (busySince == null) {
       try {
         writer.execute(this::drain);
-        busySince = nanoTime.getAsLong();
+        busySince = scheduler.nanoTime();
         starts.fire();
       } catch (OutOfMemoryError | RejectedExecutionException e) {
         drain(); // No thread can be started, and the log is needed to find out why.
@@ -124,23 +125,23 @@ public final class BackgroundLog extends OutputStream {
       entry = reportMissing(missing);
       missing = 0;
     }
-    busySince = entry == null ? null : nanoTime.getAsLong();
+    busySince = entry == null ? null : scheduler.nanoTime();
     notifyAll();
     return entry;
   }
 
-  private static byte[] reportMissing(long count) {
+  private byte[] reportMissing(long count) {
     String text = count + " log lines were dropped, because the log was not being read";
     StderrLoggerFinder.incidents.accept(
         Incident.loss(ProblemCode.LOG_STALLED, "log lines were dropped", text));
-    return (LogLine.of(System.currentTimeMillis(), Level.WARNING, "log: " + text) + "\n")
+    return (LogLine.of(scheduler.clock().millis(), Level.WARNING, "log: " + text) + "\n")
         .getBytes(UTF_8);
   }
 
   /** Returns a warning while a write does not return. */
   public synchronized List<Problem> problems() {
     starts.track();
-    return busySince != null && Reactions.isDue(busySince + STALLED_NANOS - nanoTime.getAsLong())
+    return busySince != null && Reactions.isDue(busySince + STALLED_NANOS - scheduler.nanoTime())
         ? List.of(STALLED)
         : List.of();
   }

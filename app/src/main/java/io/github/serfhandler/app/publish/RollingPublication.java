@@ -26,6 +26,7 @@ import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutParticipant;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Duration;
@@ -102,6 +103,7 @@ public final class RollingPublication {
       Invocation invocation, SerfClient client, ProductNodes cluster, Key key, Duration timeout) {
     this.host =
         RolloutCoordinator.Host.of(
+            Scheduler.SYSTEM,
             client,
             Factories.records(invocation.settings()),
             members -> cluster.serfOnly(),

@@ -33,6 +33,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.membership.KeyringFile;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.NodeRecords;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -305,11 +306,12 @@ public final class Factories {
             distances,
             (guarded, losses, isMassLoss) -> guarded.select(reachability, zones));
     AddressCheck addresses = new ReassignedAddresses(store, settings.value(SettingsTable.CONF_DIR));
-    return discovery(settings, files, store, sources.with(addresses), warnings);
+    return discovery(Scheduler.SYSTEM, settings, files, store, sources.with(addresses), warnings);
   }
 
   /** Creates a discovery that writes the given files. */
   public static Discovery discovery(
+      Scheduler scheduler,
       Settings settings,
       List<FileSpec> files,
       FileStore store,
@@ -327,8 +329,8 @@ public final class Factories {
             settings.value(SettingsTable.GUARD_HOLD)),
         settings.value(SettingsTable.FAIL_OPEN) ? sources : sources.withoutFailOpen(),
         store,
-        Clock.systemUTC(),
-        System::nanoTime,
+        scheduler.clock(),
+        scheduler::nanoTime,
         warnings);
   }
 

@@ -4,9 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
+import io.github.serfhandler.schedule.Scheduler;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
-import java.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If new settings name another directory, all three are replaced.
  */
 public final class LocalConfiguration implements AutoCloseable {
+  private final Scheduler scheduler;
+
   @GuardedBy("this")
   private @Nullable ConfigStore store;
 
@@ -26,7 +28,9 @@ public final class LocalConfiguration implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable MetadataWatcher metadata;
 
-  public LocalConfiguration() {}
+  public LocalConfiguration(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
 
   /** Returns the store, after applying these settings to it. */
   public synchronized ConfigStore store(Settings settings) {
@@ -41,7 +45,7 @@ public final class LocalConfiguration implements AutoCloseable {
   public synchronized ConfigIndex index(Settings settings) {
     ConfigStore current = open(settings);
     if (index == null) {
-      index = new ConfigIndex(current, Clock.systemUTC());
+      index = new ConfigIndex(current, scheduler.clock());
     }
     return index.share();
   }
@@ -52,7 +56,7 @@ public final class LocalConfiguration implements AutoCloseable {
     if (metadata == null) {
       metadata =
           new MetadataWatcher(
-              index(settings), System.getLogger(MetadataWatcher.class.getPackageName()));
+              scheduler, index(settings), System.getLogger(MetadataWatcher.class.getPackageName()));
     }
     return metadata;
   }

@@ -9,7 +9,9 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
@@ -36,11 +38,12 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   private static final Duration MAX_RESTART_DELAY = Duration.ofMinutes(10);
   private static final int MAX_SECONDARY = 256;
 
+  private final Scheduler scheduler;
   private final Settings settings;
   private final StateFile file;
   private final Runnable restartSerf;
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable InetAddress address;
@@ -51,7 +54,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   // Confined to the worker thread.
   private final Set<InetAddress> secondary;
   private final Backoff restarts = new Backoff(Duration.ofSeconds(15), MAX_RESTART_DELAY);
-  private long nextRestart = System.nanoTime();
+  private long nextRestart;
   private @Nullable Set<InetAddress> previous;
 
   /** The agent's address when the machine last had it. Behind NAT, the machine never has it. */
@@ -62,7 +65,15 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
    *
    * @param file the state file {@value NodeAddress#FILE}
    */
-  public AddressWatch(Settings settings, StateFile file, Runnable restartSerf, System.Logger log) {
+  public AddressWatch(
+      Scheduler scheduler,
+      Settings settings,
+      StateFile file,
+      Runnable restartSerf,
+      System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.ADDRESS);
+    this.nextRestart = scheduler.nanoTime();
     this.settings = settings;
     this.file = file;
     this.restartSerf = restartSerf;
@@ -81,7 +92,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
     isAlone = snapshot.catalog().alive() < 2;
     if (!Objects.equals(next, address) && next != null && !next.isLoopbackAddress()) {
       address = next;
-      worker.start("address", this::step, log);
+      worker.start(this::step, log);
       worker.signal();
     }
   }
@@ -105,7 +116,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
     if (own.isPresent()) {
       confirmed = current;
       restarts.reset();
-      nextRestart = System.nanoTime();
+      nextRestart = scheduler.nanoTime();
       remember(own.get(), machine);
       return Optional.empty();
     }
@@ -124,8 +135,8 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
     if (next.isEmpty()) {
       return Optional.of(NodeAddress.problem(choice.get(), machine));
     }
-    if (System.nanoTime() - nextRestart >= 0) {
-      nextRestart = System.nanoTime() + restarts.next().toNanos();
+    if (scheduler.nanoTime() - nextRestart >= 0) {
+      nextRestart = scheduler.nanoTime() + restarts.next().toNanos();
       log.log(Level.INFO, reason + "; restarting the Serf agent with " + next.get().address());
       restartSerf.run();
     }

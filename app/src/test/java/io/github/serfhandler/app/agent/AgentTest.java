@@ -16,6 +16,7 @@ import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.ConsumerHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.directory.DirectorySource;
 import io.github.serfhandler.testkit.FreePort;
@@ -89,7 +90,8 @@ class AgentTest {
     Map<String, ConfigSource> stores = Map.of("dir", new DirectorySource(confDir));
     Workload workload = new Workload(Mode.WATCH, List.of(), Optional.of(proxy), stores);
     DaemonState state =
-        DaemonState.create(() -> Factories.client(settings), () -> new AgentStats(Map.of()));
+        DaemonState.create(
+            Scheduler.SYSTEM, () -> Factories.client(settings), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(settings)) {
       new Agent(settings, workload, connection, state, Timing.DEFAULT, registry -> {}, () -> {})
           .close();
@@ -103,7 +105,7 @@ class AgentTest {
     SnapshotListener handlers = new SnapshotListener() {};
     SnapshotListener first = new SnapshotListener() {};
     SnapshotListener second = new SnapshotListener() {};
-    Registry registry = new Registry(() -> {}, () -> {});
+    Registry registry = new Registry(Scheduler.SYSTEM, () -> {}, () -> {});
     registry.listen(Stage.HANDLERS, handlers);
     registry.listen(Stage.FILES, first);
     registry.listen(Stage.FILES, second);
@@ -115,7 +117,8 @@ class AgentTest {
     Settings withEvents = settings("on");
     Settings withoutEvents = settings("off");
     DaemonState state =
-        DaemonState.create(() -> Factories.client(withEvents), () -> new AgentStats(Map.of()));
+        DaemonState.create(
+            Scheduler.SYSTEM, () -> Factories.client(withEvents), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(withEvents)) {
       assertThat(metrics(withEvents, connection, state)).contains("serf_handler_events_");
       assertThat(metrics(withoutEvents, connection, state)).doesNotContain("serf_handler_events_");
@@ -130,7 +133,8 @@ class AgentTest {
   void dropsTheRecordExchangeThatAReloadRemoves() throws Exception {
     Settings withEvents = settings("on");
     DaemonState state =
-        DaemonState.create(() -> Factories.client(withEvents), () -> new AgentStats(Map.of()));
+        DaemonState.create(
+            Scheduler.SYSTEM, () -> Factories.client(withEvents), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(withEvents)) {
       try (Agent agent = start(withEvents, connection, state)) {
         Duration unused = agent.step();
@@ -177,6 +181,7 @@ class AgentTest {
   }
 
   private static AgentConnection connect(Settings settings) {
-    return new AgentConnection(Factories.client(settings), System.getLogger("test"));
+    return new AgentConnection(
+        Scheduler.SYSTEM, Factories.client(settings), System.getLogger("test"));
   }
 }

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -19,10 +22,11 @@ import org.junit.jupiter.api.Timeout;
 class WatchdogTest {
   private final AtomicLong now = new AtomicLong();
   private final AtomicBoolean isWaiting = new AtomicBoolean();
-  private final Watchdog watchdog = new Watchdog(now::get, isWaiting::get);
+  private final Watchdog watchdog =
+      new Watchdog(new Scheduler(Clock.systemUTC(), now::get), isWaiting::get);
   private final CountDownLatch begun = new CountDownLatch(1);
   private final CountDownLatch end = new CountDownLatch(1);
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = Scheduler.SYSTEM.worker(Activity.VERIFY);
 
   @BeforeEach
   void beginAStep() throws InterruptedException {
@@ -32,7 +36,7 @@ class WatchdogTest {
           end.await();
           return WorkerThread.NEVER;
         };
-    worker.start("watched", watchdog.watch("watched", task), Daemon.LOG);
+    worker.start(watchdog.watch("watched", task), Daemon.LOG);
     begun.await();
   }
 
@@ -60,7 +64,8 @@ class WatchdogTest {
   @Test
   void measuresNoWaitsWhileNoStepIsOverdue() {
     AtomicBoolean hasMeasured = new AtomicBoolean();
-    Watchdog healthy = new Watchdog(now::get, () -> hasMeasured.getAndSet(true));
+    Watchdog healthy =
+        new Watchdog(new Scheduler(Clock.systemUTC(), now::get), () -> hasMeasured.getAndSet(true));
     assertThat(healthy.beginsMeasuring()).isFalse();
     assertThat(healthy.hangs()).isFalse();
     assertThat(hasMeasured).isFalse();

@@ -14,7 +14,9 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -35,7 +37,6 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -202,13 +203,15 @@ class LocalServiceCommandsTest {
    * space.
    */
   private LocalServices registered(Path directory) {
-    LocalServices services = new LocalServices(Clock.systemUTC());
+    LocalServices services = new LocalServices(Scheduler.SYSTEM);
     services.open(Factories.store(notice -> {}), directory);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     LocalService service =
         RegistrationBody.of("{\"Name\": \"My App\", \"Port\": 81}".getBytes(UTF_8))
             .service("", null);
-    assertThat(services.saving(() -> services.registrar().register(service), Duration.ofMinutes(1)))
+    assertThat(
+            services.saving(
+                () -> services.registrar().register(service, Owner.TRUSTED), Duration.ofMinutes(1)))
         .isCompletedWithValue("");
     return services;
   }
@@ -216,7 +219,13 @@ class LocalServiceCommandsTest {
   private HttpServer socket(LocalServices services) throws IOException {
     HttpServer server =
         new HttpServer(
-            new HttpServer.Options(new InetSocketAddress("127.0.0.1", 0), Optional.of("t"), 1000),
+            new HttpServer.Options(
+                new InetSocketAddress("127.0.0.1", 0),
+                Optional.of("t"),
+                1000,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
             System.getLogger("test"));
     CommandRoutes.add(
         server.socket(conf.resolve("api.sock"), List.of()),

@@ -21,6 +21,7 @@ import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testkit.FakeAgent;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,11 +45,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Connects the relay's client and routes to a fake Serf agent. */
 class RelayTest {
   private final FakeAgent serf = FakeAgent.start();
-  private final RelayRoutes routes = new RelayRoutes(() -> Factories.client(settings()));
+  private final RelayRoutes routes =
+      new RelayRoutes(Scheduler.SYSTEM, () -> Factories.client(settings()));
   private final HttpServer server =
       new HttpServer(
           new HttpServer.Options(
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.empty(), 1024),
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+              Optional.empty(),
+              1024,
+              HttpServer.MAX_CONNECTIONS,
+              HttpServer.TIMEOUT,
+              Optional.empty()),
           System.getLogger("test"));
 
   @TempDir private Path conf;

@@ -18,13 +18,13 @@ import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.PortCheck;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +56,12 @@ class InboundPortCheckTest {
   private final HttpServer witness =
       new HttpServer(
           new HttpServer.Options(
-              new InetSocketAddress(LOOPBACK, 0), Optional.empty(), JoinEndpoint.MAX_BYTES),
+              new InetSocketAddress(LOOPBACK, 0),
+              Optional.empty(),
+              JoinEndpoint.MAX_BYTES,
+              HttpServer.MAX_CONNECTIONS,
+              HttpServer.TIMEOUT,
+              Optional.empty()),
           LOG);
   private volatile int status = 200;
 
@@ -64,10 +69,10 @@ class InboundPortCheckTest {
   void start() throws IOException {
     JoinEndpoint endpoint =
         new JoinEndpoint(
+            Scheduler.SYSTEM,
             () -> keyring,
             (name, all) -> Optional.empty(),
             (name, address, expiry) -> {},
-            Clock.systemUTC(),
             LOG);
     endpoint.members("lb1", List.of(member("lb1", CLOSED, MemberStatus.ALIVE)));
     witness.route(

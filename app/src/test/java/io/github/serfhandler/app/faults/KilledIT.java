@@ -194,7 +194,8 @@ class KilledIT {
 
   private PackagedProgram deliver(ConfDir conf, long version) throws IOException {
     Update update = ConfigCluster.update("key", version, FaultCluster.text(version));
-    Path payload = Files.write(temp.resolve("payload" + version), ConfigMessage.of(update));
+    Path payload =
+        Files.write(temp.resolve("payload" + version), ConfigMessage.of(update, true, false));
     return programs.start(
         child -> {
           child.redirectInput(payload.toFile());

@@ -29,7 +29,7 @@ class PartitionedIT {
 
   /** Sends an update without starting a JVM. */
   private static void publish(SplitNetwork.Node by, String key, long version, String text) {
-    byte[] message = ConfigMessage.of(ConfigCluster.update(key, version, text));
+    byte[] message = ConfigMessage.of(ConfigCluster.update(key, version, text), true, false);
     String ignored =
         by.serf("event", "-coalesce=false", "config_updated", new String(message, UTF_8));
   }

@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +25,8 @@ class BackgroundLogTest {
   private final CompletableFuture<Boolean> reader = new CompletableFuture<>();
   private final List<String> lines = new CopyOnWriteArrayList<>();
   private final AtomicLong now = new AtomicLong();
-  private final BackgroundLog log = new BackgroundLog(new FullPipe(), now::get);
+  private final BackgroundLog log =
+      new BackgroundLog(new Scheduler(Clock.systemUTC(), now::get), new FullPipe());
 
   private final class FullPipe extends OutputStream {
     @Override

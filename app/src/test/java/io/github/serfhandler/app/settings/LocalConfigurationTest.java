@@ -7,6 +7,7 @@ import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Scheduler;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,7 +29,7 @@ class LocalConfigurationTest {
   @Test
   void writesAMissingFileWithTheModeOfTheLastReload() throws Exception {
     Settings before = settings(folder, "0644");
-    try (LocalConfiguration configuration = new LocalConfiguration();
+    try (LocalConfiguration configuration = new LocalConfiguration(Scheduler.SYSTEM);
         ConfigIndex index = configuration.index(before)) {
       ConfigStore store = configuration.store(before);
       assertThat(store.apply(Update.of(KEY, 1, JsonObject.EMPTY), "event").changed()).isTrue();
@@ -45,7 +46,7 @@ class LocalConfigurationTest {
   @Test
   void hasAnotherStoreAndIndexForAnotherDirectory() {
     Settings next = settings(folder.resolve("b"), "0600");
-    try (LocalConfiguration configuration = new LocalConfiguration();
+    try (LocalConfiguration configuration = new LocalConfiguration(Scheduler.SYSTEM);
         ConfigIndex first = configuration.index(settings(folder.resolve("a"), "0600"));
         ConfigIndex second = configuration.index(next)) {
       assertThat(first.store().folder()).isEqualTo(folder.resolve("a"));

@@ -15,8 +15,10 @@ import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.ConnectProbe;
@@ -30,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -60,10 +61,10 @@ public final class ReachabilityMonitor implements AutoCloseable {
    */
   private static final long MAX_RESULT_AGE_NANOS = Duration.ofSeconds(10).toNanos();
 
+  private final Scheduler scheduler;
   private final ServiceDependencies services = new ServiceDependencies();
-  private final LongSupplier nanoTime;
   private final System.Logger log;
-  private final ReactiveWorker worker = new ReactiveWorker(Duration.ZERO);
+  private final ReactiveWorker worker;
   private volatile Supplier<List<Unreached>> balancers = List::of;
   private volatile Snapshot latest = Snapshot.of(View.EMPTY);
   private final Tracked<List<ConsumerReport>> uses = new Tracked<>(List.of());
@@ -95,10 +96,11 @@ public final class ReachabilityMonitor implements AutoCloseable {
   private long nextConnection;
   private Map<String, String> logged = Map.of();
 
-  public ReachabilityMonitor(LongSupplier nanoTime, System.Logger log) {
-    this.nanoTime = nanoTime;
+  public ReachabilityMonitor(Scheduler scheduler, System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.reactiveWorker(Activity.REACH, Duration.ZERO);
     this.log = log;
-    this.nextConnection = nanoTime.getAsLong();
+    this.nextConnection = scheduler.nanoTime();
     this.guard = new GuardChecks(new Random(), nextConnection);
   }
 
@@ -145,15 +147,15 @@ public final class ReachabilityMonitor implements AutoCloseable {
   public void attach(Reachability saved, ZonePreference preference, Runnable listener) {
     onResults = listener;
     synchronized (guard) {
-      guard.restore(saved, nanoTime.getAsLong());
+      guard.restore(saved, scheduler.nanoTime());
     }
     synchronized (this) {
       zones = preference;
-      reach.updatePreferred(snapshot, zones, nanoTime.getAsLong());
+      reach.updatePreferred(snapshot, zones, scheduler.nanoTime());
     }
     updateFailing(saved.failing());
     if (!preference.services().isEmpty()) {
-      worker.start("reach", this::step, log);
+      worker.start(this::step, log);
     }
     worker.signal();
   }
@@ -162,7 +164,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     boolean hasChanged;
     synchronized (this) {
       Set<InetSocketAddress> next =
-          zones.services().isEmpty() ? Set.of() : reach.failing(reported, nanoTime.getAsLong());
+          zones.services().isEmpty() ? Set.of() : reach.failing(reported, scheduler.nanoTime());
       hasChanged = !next.equals(failing);
       failing = next;
     }
@@ -177,7 +179,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       List<GuardState.Loss> losses,
       boolean isMassLoss,
       Predicate<String> isAllowed) {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     synchronized (guard) {
       // A sign has lasted until the first snapshot without it.
       if (isMassLoss || wasMassLoss) {
@@ -185,7 +187,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       }
       wasMassLoss = isMassLoss;
       if (guard.update(guarded, losses, isAllowed, now)) {
-        worker.start("reach", this::step, log);
+        worker.start(this::step, log);
         worker.signal();
       }
       return guard.results();
@@ -218,7 +220,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
 
   private void wake() {
     if (!worker.isStarted() && services.mayHaveDependencies()) {
-      worker.start("reach", this::step, log);
+      worker.start(this::step, log);
     }
     worker.signal();
   }
@@ -239,7 +241,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
 
   /** Makes the connections that are due, and returns the nanoseconds until the next call. */
   long step() throws InterruptedException {
-    long begin = nanoTime.getAsLong();
+    long begin = scheduler.nanoTime();
     boolean mayConnect = begin - nextConnection >= 0;
     List<Target> targets;
     Set<String> consumed;
@@ -265,7 +267,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     if (!forGuard.isEmpty() && recordForGuard(forGuard, failures, begin)) {
       onResults.run();
     }
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     long wait;
     boolean hasZones;
     List<ConsumerReport> reports;
@@ -342,7 +344,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   public byte[] answer(ReachabilityQuery query) {
     List<UnconfirmedTarget> doubts = new ArrayList<>();
     synchronized (this) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       updateTracker(now);
       query
           .seconds()
@@ -362,7 +364,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   public synchronized byte[] answer(DependencyQuery query) {
     boolean isConnecting = false;
     if (query.proof().isPresent()) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       updateTracker(now);
       isConnecting = reach.scheduleRechecks(query.asker(), query.proof().get().toNanos(), now);
       worker.signal();
@@ -377,7 +379,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   public Reason unreached(DrainAckQuery query) {
     List<UnconfirmedTarget> doubts;
     synchronized (this) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       updateTracker(now);
       doubts = reach.doubts(instance -> isAbout(query, instance), MAX_RESULT_AGE_NANOS, now);
     }

@@ -28,15 +28,16 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.replication.RecordExchange;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,7 +47,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -89,18 +89,17 @@ public final class ClusterMonitor
   /** How long responses stay valid as a source of rolling update progress. */
   private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
+  private final Scheduler scheduler;
   private final Supplier<SerfClient> agent;
   private final ProblemList problems;
   private final String version;
-  private final Clock clock;
-  private final LongSupplier nanoTime;
   private final System.Logger log;
   private final NodeMemory memory;
   private final ReasonQueries reasons;
   private final ReachabilityMonitor reach;
   private final SuspectChanges suspects;
   private final GossipBudget budget;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   private final Tracked<List<Problem>> clusterProblems = new Tracked<>(List.of());
   private final Tracked<Map<String, Long>> foundElsewhere = new Tracked<>(Map.of());
@@ -191,27 +190,26 @@ public final class ClusterMonitor
    * @param version the version of serf-handler
    */
   public ClusterMonitor(
+      Scheduler scheduler,
       Supplier<SerfClient> agent,
       GossipBudget budget,
       ProblemList problems,
       String version,
-      Clock clock,
-      LongSupplier nanoTime,
       System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.CLUSTER_STATUS);
     this.agent = agent;
     this.problems = problems;
     this.version = version;
-    this.clock = clock;
-    this.nanoTime = nanoTime;
     this.log = log;
-    this.reasons = new ReasonQueries(agent, budget, log, System::nanoTime);
-    this.reach = new ReachabilityMonitor(nanoTime, log);
-    this.suspects = new SuspectChanges(clock);
+    this.reasons = new ReasonQueries(scheduler, agent, budget, log);
+    this.reach = new ReachabilityMonitor(scheduler, log);
+    this.suspects = new SuspectChanges(scheduler.clock());
     this.budget = budget;
-    this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
+    this.askedAt = scheduler.nanoTime() - PAUSE_NANOS;
     this.statusAt = askedAt;
-    this.memory = new NodeMemory(clock, nanoTime, worker::signal);
-    this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, nanoTime);
+    this.memory = new NodeMemory(scheduler.clock(), scheduler::nanoTime, worker::signal);
+    this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, scheduler::nanoTime);
     problems.others("cluster", clusterProblems::get);
     problems.foundElsewhere(foundElsewhere::get);
     DiskAccess.forbidUnder(this);
@@ -262,7 +260,7 @@ public final class ClusterMonitor
   public synchronized List<RolloutProgress> rollouts(List<RolloutProgress> own) {
     newStatus.track();
     if (status.rollouts().isEmpty()
-        || Reactions.isDue(statusAt + ROLLOUT_NANOS - nanoTime.getAsLong())) {
+        || Reactions.isDue(statusAt + ROLLOUT_NANOS - scheduler.nanoTime())) {
       return own;
     }
     Set<String> products = new HashSet<>(snapshot.subscription().products());
@@ -327,7 +325,7 @@ public final class ClusterMonitor
       if (next != before) {
         newStatus.fire();
       }
-      worker.start("cluster-status", this::ask, log);
+      worker.start(this::ask, log);
     }
     reach.read(next);
   }
@@ -392,7 +390,7 @@ public final class ClusterMonitor
   public void requestStatus(boolean isUrgent) {
     List<String> down;
     synchronized (this) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       boolean wasValid = remainingValidity() > 0;
       requestedAt = now;
       if (!wasValid) {
@@ -441,7 +439,7 @@ public final class ClusterMonitor
     Priority priority;
     int queries;
     synchronized (this) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       scheduleIntroduction();
       if (due == null || due - now > 0) {
         return due == null ? WorkerThread.NEVER : due - now;
@@ -460,7 +458,7 @@ public final class ClusterMonitor
     KnownNodes nodes;
     boolean isIntroduction;
     synchronized (this) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       isIntroduction = needsIntroduction();
       due = null;
       seen = snapshot;
@@ -472,7 +470,7 @@ public final class ClusterMonitor
     }
     try (SerfClient client = agent.get()) {
       StatusQuery query = new StatusQuery(SerfReader.of(client), seen, nodes, Set.of());
-      long time = clock.millis();
+      long time = scheduler.clock().millis();
       accept(worker.interruptibly(() -> query.askAsDaemon(isIntroduction, time)));
       synchronized (this) {
         isNew &= !isIntroduction;
@@ -500,7 +498,7 @@ public final class ClusterMonitor
 
   @GuardedBy("this")
   private boolean isRecent(@Nullable Long requestStatus) {
-    return requestStatus != null && nanoTime.getAsLong() - requestStatus < WATCH_NANOS;
+    return requestStatus != null && scheduler.nanoTime() - requestStatus < WATCH_NANOS;
   }
 
   /**
@@ -530,7 +528,7 @@ public final class ClusterMonitor
 
   /** Returns the response to {@link SerfOnlyNodes#QUERY}; empty for no response. */
   public synchronized byte[] handlerNodes() {
-    return SerfOnlyNodes.answer(snapshot.catalog(), memory.peek(), clock.millis());
+    return SerfOnlyNodes.answer(snapshot.catalog(), memory.peek(), scheduler.clock().millis());
   }
 
   /** Returns the response to another node's {@link NodeStatus#QUERY}. */
@@ -593,7 +591,8 @@ public final class ClusterMonitor
     // The thread that builds the snapshots must not wait for this work.
     DownReasons why = reasons.reasons(seen.catalog());
     clusterProblems.set(
-        assembly.assemble(seen, nodes, why, responses, reports, List.of(), clock.millis()));
+        assembly.assemble(
+            seen, nodes, why, responses, reports, List.of(), scheduler.clock().millis()));
   }
 
   /** Returns whether the last responses are still valid. */
@@ -604,7 +603,7 @@ public final class ClusterMonitor
 
   @GuardedBy("this")
   private long remainingValidity() {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     long valid = VALID_NANOS + 4 * SHARE_NANOS * members();
     return requestedAt == null ? 0 : valid - Math.max(now - requestedAt, now - statusAt);
   }

@@ -10,7 +10,8 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -24,7 +25,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Summarizes how up to date this node's configuration is, for {@link NodeStatus}. Thread-safe. */
@@ -42,10 +42,10 @@ public final class ConfigFreshness implements Replica.Listener {
 
   private record Change(String product, long time) {}
 
+  private final Scheduler scheduler;
   private final Replica replica;
-  private final LongSupplier nanoTime;
   private final long started;
-  private final Executor reader = WorkerThread.executor("config-status", /* maxTasks= */ 1);
+  private final Executor reader;
 
   /** The recent changes, oldest first. */
   @GuardedBy("this")
@@ -67,10 +67,11 @@ public final class ConfigFreshness implements Replica.Listener {
    * Creates a summary of the given replica. The caller must register it as a listener of the
    * replica.
    */
-  public ConfigFreshness(Replica replica, LongSupplier nanoTime) {
+  public ConfigFreshness(Scheduler scheduler, Replica replica) {
+    this.scheduler = scheduler;
+    this.reader = scheduler.executor(Activity.CONFIG_STATUS, /* maxTasks= */ 1);
     this.replica = replica;
-    this.nanoTime = nanoTime;
-    this.started = nanoTime.getAsLong();
+    this.started = scheduler.nanoTime();
   }
 
   @Override
@@ -80,12 +81,12 @@ public final class ConfigFreshness implements Replica.Listener {
     if (changes.size() == MAX_CHANGES) {
       changes.removeFirst();
     }
-    changes.add(new Change(key.product(), nanoTime.getAsLong()));
+    changes.add(new Change(key.product(), scheduler.nanoTime()));
   }
 
   @GuardedBy("this")
   private void forgetOld() {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     while (!changes.isEmpty() && now - changes.getFirst().time > PROPAGATION_NANOS) {
       changes.removeFirst();
     }
@@ -98,7 +99,7 @@ public final class ConfigFreshness implements Replica.Listener {
    * @param products the products that this node subscribes to
    */
   synchronized Map<String, Keys> read(Set<String> products) {
-    if (nanoTime.getAsLong() - started < PROPAGATION_NANOS) {
+    if (scheduler.nanoTime() - started < PROPAGATION_NANOS) {
       return Map.of();
     }
     forgetOld();
@@ -131,7 +132,7 @@ public final class ConfigFreshness implements Replica.Listener {
 
   @GuardedBy("this")
   private Optional<ConfigStatus> status(Set<String> products) {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     if (read.isDone() && (readAt == null || now - readAt > CACHE_NANOS)) {
       readAt = now;
       deadline = System.nanoTime() + READ_TIMEOUT.toNanos();

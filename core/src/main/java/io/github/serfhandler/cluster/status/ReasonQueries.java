@@ -13,7 +13,9 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.DownReasons;
@@ -28,7 +30,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -99,13 +100,13 @@ public final class ReasonQueries implements AutoCloseable {
     }
   }
 
+  private final Scheduler scheduler;
   private final Supplier<SerfClient> agent;
   private final GossipBudget budget;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final Trigger responses = new Trigger();
   private final System.Logger log;
-  private final LongSupplier nanoTime;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   @GuardedBy("this")
   private Catalog catalog = Catalog.EMPTY;
@@ -125,11 +126,12 @@ public final class ReasonQueries implements AutoCloseable {
    * @param agent supplies a new connection to the Serf agent
    */
   public ReasonQueries(
-      Supplier<SerfClient> agent, GossipBudget budget, System.Logger log, LongSupplier nanoTime) {
+      Scheduler scheduler, Supplier<SerfClient> agent, GossipBudget budget, System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.DOWN_REASONS);
     this.agent = agent;
     this.budget = budget;
     this.log = log;
-    this.nanoTime = nanoTime;
   }
 
   /** Adds a listener that runs when new reasons arrive. It must not block. */
@@ -178,14 +180,14 @@ public final class ReasonQueries implements AutoCloseable {
     boolean isFirst = waiting().isEmpty();
     for (String name : nodes) {
       Asked node = asked.computeIfAbsent(name, first -> new Asked(down(catalog, name)));
-      node.isWaiting |= node.isDue(nanoTime.getAsLong());
+      node.isWaiting |= node.isDue(scheduler.nanoTime());
     }
     if (waiting().isEmpty() || !(isFirst || isUrgent)) {
       return;
     }
-    due = nanoTime.getAsLong() + (isUrgent ? 0 : randomDelay(catalog.nodes().size()));
+    due = scheduler.nanoTime() + (isUrgent ? 0 : randomDelay(catalog.nodes().size()));
     priority = isUrgent ? Priority.PROMPT : Priority.BACKGROUND;
-    worker.start("down-reasons", this::ask, log);
+    worker.start(this::ask, log);
     worker.signal();
   }
 
@@ -227,7 +229,7 @@ public final class ReasonQueries implements AutoCloseable {
     Map<String, Asked> nodes;
     synchronized (this) {
       nodes = waiting();
-      long remaining = due - nanoTime.getAsLong();
+      long remaining = due - scheduler.nanoTime();
       if (nodes.isEmpty() || remaining > 0) {
         return nodes.isEmpty() ? WorkerThread.NEVER : remaining;
       }
@@ -244,7 +246,7 @@ public final class ReasonQueries implements AutoCloseable {
       return RETRY_NANOS;
     }
     synchronized (this) {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
       nodes.forEach((name, node) -> node.answered(answers.byNode().get(name), now));
     }
     responses.fire();

@@ -8,6 +8,8 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -35,7 +37,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
 
   private final ConfigIndex index;
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final List<Consumer<PublishedMetadata>> listeners = new CopyOnWriteArrayList<>();
 
   private final Set<Key> written = ConcurrentHashMap.newKeySet();
@@ -53,7 +55,8 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
    *
    * @param index this node's keys; closed with the watcher
    */
-  public MetadataWatcher(ConfigIndex index, System.Logger log) {
+  public MetadataWatcher(Scheduler scheduler, ConfigIndex index, System.Logger log) {
+    this.worker = scheduler.worker(Activity.SERVICE_METADATA);
     this.index = index;
     this.log = log;
     index.follow(worker::signal);
@@ -95,7 +98,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     if (known != null) {
       listener.accept(known);
     }
-    worker.start("service-metadata", this::refresh, log);
+    worker.start(this::refresh, log);
   }
 
   public void removeListener(Consumer<PublishedMetadata> listener) {

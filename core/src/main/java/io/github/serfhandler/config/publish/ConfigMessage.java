@@ -62,11 +62,6 @@ public final class ConfigMessage {
     return new ConfigMessage(Key.requireName("product", text("p", object)), object);
   }
 
-  /** Returns the payload for an update, sent as an event or as a query that expects responses. */
-  public static byte[] of(Update update) {
-    return of(update, true, false);
-  }
-
   /** Returns the payload of a query to which nodes may respond with {@code pending}. */
   public static byte[] withEffects(Update update) {
     return members(update)

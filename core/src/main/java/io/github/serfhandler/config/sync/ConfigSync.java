@@ -38,7 +38,9 @@ import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.CpuShortage;
 import io.github.serfhandler.util.MetricSink;
@@ -62,7 +64,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,7 @@ public final class ConfigSync
     void run() throws InterruptedException;
   }
 
+  private final Scheduler scheduler;
   private final Replica replica;
   private final SerfClient client;
   private final GossipBudget budget;
@@ -111,9 +113,8 @@ public final class ConfigSync
   private final UnsubscribedProducts leftProducts;
   private final ConfigProblems faults;
   private final ChangeNotifier notifier;
-  private final LongSupplier nanoTime;
   private final Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final BlockingQueue<Message> queue = new ArrayBlockingQueue<>(MAX_QUEUE);
 
   private final AtomicInteger digestBytes = new AtomicInteger();
@@ -154,10 +155,10 @@ public final class ConfigSync
    * @param isTagSetWithServices returns whether {@link #tags} are set along with those of services
    * @param remembersOthers returns whether this node has had other members
    * @param confDir the configuration directory
-   * @param nanoTime a time source like {@link System#nanoTime}
    * @throws PeerException if the peer port cannot be opened
    */
   public ConfigSync(
+      Scheduler scheduler,
       SyncSettings settings,
       Replica replica,
       ConfigIndex index,
@@ -168,27 +169,28 @@ public final class ConfigSync
       BooleanSupplier remembersOthers,
       FileStore files,
       Path confDir,
-      LongSupplier nanoTime,
       Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.CONFIG_SYNC);
     this.replica = replica;
     this.client = client;
     this.budget = budget;
     this.peers = peers;
-    this.nanoTime = nanoTime;
     this.log = log;
     this.index = index;
     this.notifier = new ChangeNotifier(replica, index, log);
     PeerSecret secret = settings.secret().orElse(null);
-    this.tag = new PeerPortTag(client, isTagSetWithServices, nanoTime.getAsLong(), log);
-    this.faults = new ConfigProblems(replica, index, tag::problem, nanoTime);
+    this.tag = new PeerPortTag(client, isTagSetWithServices, scheduler.nanoTime(), log);
+    this.faults = new ConfigProblems(replica, index, tag::problem, scheduler::nanoTime);
     this.fetcher =
         secret == null
             ? null
-            : new PeerFetcher(replica, index, new PeerClient(secret), this::compared, log);
+            : new PeerFetcher(
+                scheduler, replica, index, new PeerClient(secret), this::compared, log);
     this.server =
         secret == null || settings.listen().isEmpty()
             ? null
-            : new PeerServer(settings.listen().get(), secret, replica, index, log);
+            : new PeerServer(scheduler, settings.listen().get(), secret, replica, index, log);
     this.network = new Network(settings.limits());
     int payload = settings.limits().roomInEvent(ConfigEvent.DIGEST.wireName());
     this.antiEntropy =
@@ -198,9 +200,9 @@ public final class ConfigSync
                 Math.max(256, Math.min(payload, AntiEntropySettings.MAX_PAYLOAD))),
             network,
             new Random());
-    this.catchUp = new CatchUp(new Comparisons(remembersOthers), nanoTime, log);
+    this.catchUp = new CatchUp(new Comparisons(remembersOthers), scheduler::nanoTime, log);
     this.leftProducts = new UnsubscribedProducts(replica.store(), files, confDir, log);
-    this.maintainedAt = nanoTime.getAsLong();
+    this.maintainedAt = scheduler.nanoTime();
     this.nextCount = maintainedAt;
     index.follow(
         () -> {
@@ -220,7 +222,7 @@ public final class ConfigSync
               () ->
                   antiEntropy.directDigestReceived(
                       bytes,
-                      nanoTime.getAsLong(),
+                      scheduler.nanoTime(),
                       (product, hasAll) -> catchUp.compared(product, node, hasAll)));
         });
   }
@@ -275,7 +277,7 @@ public final class ConfigSync
       fetcher.members(
           result.members(), result.agentName(), tags().getOrDefault(PeerFetcher.TAG, ""));
     }
-    worker.start("config-sync", this::step, log);
+    worker.start(this::step, log);
     if (!enqueue(() -> onPass(result.snapshot(), local, nodes, healed))) {
       Reactions.pollIn(Duration.ofSeconds(1));
     }
@@ -290,7 +292,7 @@ public final class ConfigSync
           if (replica.shared().contains(key.product())) {
             // A forked handler or a command may already have stored the update.
             refresh(key);
-            antiEntropy.updateReceived(key.product(), key.name(), version, nanoTime.getAsLong());
+            antiEntropy.updateReceived(key.product(), key.name(), version, scheduler.nanoTime());
           }
         });
   }
@@ -302,7 +304,7 @@ public final class ConfigSync
 
   @Override
   public void productAdded() {
-    enqueue(() -> subscribe(nanoTime.getAsLong()));
+    enqueue(() -> subscribe(scheduler.nanoTime()));
   }
 
   @Override
@@ -323,7 +325,7 @@ public final class ConfigSync
 
   @Override
   public void digestReceived(byte[] payload) {
-    enqueue(payload.length, () -> antiEntropy.digestReceived(payload, nanoTime.getAsLong()));
+    enqueue(payload.length, () -> antiEntropy.digestReceived(payload, scheduler.nanoTime()));
   }
 
   private void sendDigest(String node, byte[] request) {
@@ -331,7 +333,7 @@ public final class ConfigSync
         request.length,
         () -> {
           if (refreshNow) { // Otherwise the digest would report an empty directory.
-            refreshAll(nanoTime.getAsLong());
+            refreshAll(scheduler.nanoTime());
           }
           antiEntropy
               .digestRequested(request)
@@ -351,16 +353,16 @@ public final class ConfigSync
     enqueue(
         () -> {
           if (refreshNow) { // The product may be new.
-            refreshAll(nanoTime.getAsLong());
+            refreshAll(scheduler.nanoTime());
           }
           refresh(key);
           KeyState state = index.keys(key.product()).get(key.name());
           boolean isFromSource =
               state != null && state.newest().filter(Entry::isFromStore).isPresent();
           if (isFromSource || key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
-            antiEntropy.broadcast(key.product(), key.name(), nanoTime.getAsLong());
+            antiEntropy.broadcast(key.product(), key.name(), scheduler.nanoTime());
           } else {
-            antiEntropy.broadcastFirst(key.product(), key.name(), nanoTime.getAsLong());
+            antiEntropy.broadcastFirst(key.product(), key.name(), scheduler.nanoTime());
           }
         });
   }
@@ -426,13 +428,13 @@ public final class ConfigSync
     for (int i = 0; i < MAX_QUEUE && !isDue && !queue.isEmpty(); i++) {
       handle(queue.remove());
       // A constant stream of local changes must not delay the messages to other nodes.
-      isDue = antiEntropy.nextDeadline() <= nanoTime.getAsLong();
+      isDue = antiEntropy.nextDeadline() <= scheduler.nanoTime();
     }
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     if (refreshNow || hasIndexChanged) {
       refreshAll(now);
     }
-    antiEntropy.run(nanoTime.getAsLong());
+    antiEntropy.run(scheduler.nanoTime());
     if (needsMaintenance
         || untilMaintenance(now) <= 0
         || !outOfSync.equals(antiEntropy.outOfSync())) {
@@ -443,7 +445,7 @@ public final class ConfigSync
       tag.announce(server.address(), localMember, now);
       wait = Math.min(wait, tag.remaining(now));
     }
-    now = nanoTime.getAsLong();
+    now = scheduler.nanoTime();
     wait = Math.min(wait, Math.min(untilMaintenance(now), antiEntropy.nextDeadline() - now));
     return queue.isEmpty() && !refreshNow ? wait : 0;
   }
@@ -470,7 +472,7 @@ public final class ConfigSync
 
   private void onPass(Snapshot current, @Nullable Member self, int nodes, boolean healed)
       throws InterruptedException {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     antiEntropy.clusterSize(nodes);
     needsMaintenance |=
         healed
@@ -559,7 +561,7 @@ public final class ConfigSync
     } else {
       leftProducts.restartDelay();
     }
-    maintainedAt = nanoTime.getAsLong();
+    maintainedAt = scheduler.nanoTime();
   }
 
   /** Returns the problems of this node's configuration. Thread-safe. */
@@ -576,7 +578,7 @@ public final class ConfigSync
     try {
       Optional<ConfigIndex.Change> change = index.refresh(key);
       if (change.isPresent()) {
-        apply(change.get(), /* isInitial= */ false, nanoTime.getAsLong());
+        apply(change.get(), /* isInitial= */ false, scheduler.nanoTime());
       }
     } catch (RejectedException | StoreException e) {
       log.log(Level.DEBUG, String.valueOf(e.getMessage())); // The index tries again.

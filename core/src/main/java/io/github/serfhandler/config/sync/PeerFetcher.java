@@ -19,6 +19,8 @@ import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -90,6 +92,7 @@ public final class PeerFetcher implements AutoCloseable {
   private static final long GRACE_MILLIS = 500;
   private static final long CLOSE_MILLIS = 1_500;
 
+  private final Scheduler scheduler;
   private final Replica replica;
   private final ConfigIndex index;
   private final PeerClient client;
@@ -124,11 +127,13 @@ public final class PeerFetcher implements AutoCloseable {
    *     which is empty on success
    */
   PeerFetcher(
+      Scheduler scheduler,
       Replica replica,
       ConfigIndex index,
       PeerClient client,
       BiConsumer<String, String> report,
       Logger log) {
+    this.scheduler = scheduler;
     this.replica = replica;
     this.index = index;
     this.client = client;
@@ -137,11 +142,7 @@ public final class PeerFetcher implements AutoCloseable {
     this.thread =
         new ScheduledThreadPoolExecutor(
             1,
-            work -> {
-              Thread made = new Thread(null, work, "config-fetch", 256 * 1024);
-              made.setDaemon(true);
-              return made;
-            },
+            work -> DaemonThreads.create("config-fetch", work, 256 * 1024),
             new ThreadPoolExecutor.DiscardPolicy()); // Tasks are only discarded after close().
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     replica.useFetches(fetches.values());
@@ -399,12 +400,12 @@ public final class PeerFetcher implements AutoCloseable {
     if (peer == null || address == null) {
       return;
     }
-    long start = System.nanoTime();
+    long start = scheduler.nanoTime();
     int fetched = 0;
     int compared = 0;
     List<RemoteKey> page = client.keys(address, product, "");
 
-    while (!page.isEmpty() && compared < MAX_KEYS && System.nanoTime() - start < PULL_NANOS) {
+    while (!page.isEmpty() && compared < MAX_KEYS && scheduler.nanoTime() - start < PULL_NANOS) {
       isReceiving = true;
       hasAll.accept(false);
       compared += page.size();
@@ -483,7 +484,7 @@ public final class PeerFetcher implements AutoCloseable {
   }
 
   private boolean isRejected(String name, Version revision) {
-    if (System.nanoTime() - rejectedSince > REJECTED_NANOS) {
+    if (scheduler.nanoTime() - rejectedSince > REJECTED_NANOS) {
       rejected.clear();
     }
     return revision.equals(rejected.get(name));
@@ -492,7 +493,7 @@ public final class PeerFetcher implements AutoCloseable {
   private void reject(String name, Version revision) {
     if (rejected.isEmpty() || rejected.size() >= MAX_REJECTED) {
       rejected.clear();
-      rejectedSince = System.nanoTime();
+      rejectedSince = scheduler.nanoTime();
     }
     rejected.put(name, revision);
   }

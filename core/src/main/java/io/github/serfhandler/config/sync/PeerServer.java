@@ -18,6 +18,7 @@ import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -46,6 +47,7 @@ final class PeerServer implements AutoCloseable {
   private static final int MAX_KEYS = 1000;
   private static final int MAX_LOGGED_CLIENTS = 64;
 
+  private final Scheduler scheduler;
   private final MessageCipher cipher;
   private final MessageCipher legacyCipher;
   private final Replica replica;
@@ -68,11 +70,13 @@ final class PeerServer implements AutoCloseable {
    * @throws PeerException if it cannot listen at this address
    */
   PeerServer(
+      Scheduler scheduler,
       InetSocketAddress address,
       PeerSecret secret,
       Replica replica,
       ConfigIndex index,
       Logger log) {
+    this.scheduler = scheduler;
     this.cipher = new MessageCipher(secret);
     this.legacyCipher = LegacyPeerFormat.cipher(secret);
     this.replica = replica;
@@ -111,12 +115,12 @@ final class PeerServer implements AutoCloseable {
   }
 
   private ServerResponse respond(ServerRequest request, PeerRoute route) {
-    if (rejections.isLimited(request.client(), System.nanoTime())) {
+    if (rejections.isLimited(request.client(), scheduler.nanoTime())) {
       return response(429, new byte[0]);
     }
     byte[] reply = route.respond(request.body(), request.client());
     if (reply == null) {
-      rejections.rejected(request.client(), System.nanoTime());
+      rejections.rejected(request.client(), scheduler.nanoTime());
       logRejected(request.client());
       return response(403, new byte[0]);
     }

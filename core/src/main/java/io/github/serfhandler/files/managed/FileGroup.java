@@ -8,8 +8,10 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.Originals;
 import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.RetrySchedule;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -27,7 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,6 @@ final class FileGroup {
    * The dependencies that all groups share. Immutable.
    *
    * @param ownFolder the state directory of serf-handler
-   * @param nanos a clock like {@link System#nanoTime}
    * @param log receives one message per state change
    * @param once whether this process runs only one step and leaves retries to the next process
    * @param buffers the pool of idle render buffers; with ten thousand instances, one buffer per
@@ -77,7 +77,7 @@ final class FileGroup {
   record Context(
       FileStore store,
       Path ownFolder,
-      LongSupplier nanos,
+      Scheduler scheduler,
       ProgramRunner runner,
       BiConsumer<Level, String> log,
       boolean once,
@@ -93,7 +93,7 @@ final class FileGroup {
     }
 
     long now() {
-      return nanos.getAsLong();
+      return scheduler.nanoTime();
     }
 
     LastFailure problem() {
@@ -105,7 +105,7 @@ final class FileGroup {
   private final WorkerThread worker;
 
   /** Runs {@link #followSnapshots}. */
-  final WorkerThread follower = new WorkerThread();
+  final WorkerThread follower;
 
   private final List<GroupFile> files;
   private final List<LiveProgram> programs;
@@ -163,6 +163,7 @@ final class FileGroup {
       List<FileSpec> specs, @Nullable FollowUp followUp, Context context, WorkerThread worker) {
     this.context = context;
     this.worker = worker;
+    this.follower = context.scheduler().worker(Activity.LIVE);
     this.updates =
         new RetrySchedule(
             longest(specs, DebounceDelay::min),

@@ -1,5 +1,6 @@
 package io.github.serfhandler.files.managed;
 
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -22,6 +23,7 @@ final class FileGroups {
    */
   private static final long MAX_HOLD = Duration.ofSeconds(5).toNanos();
 
+  private final Scheduler scheduler;
   private final List<FileGroup> all = new CopyOnWriteArrayList<>();
 
   /** The keys that are being distributed by a rolling update. */
@@ -39,10 +41,14 @@ final class FileGroups {
   /** The total number of steps that all groups have completed. */
   private final AtomicLong steps = new AtomicLong();
 
+  FileGroups(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
+
   /** Holds back all commands until {@link #release}, because they may read the plain files. */
   void hold() {
     if (heldUntil == null) { // Further changes must not extend the wait.
-      heldUntil = System.nanoTime() + MAX_HOLD;
+      heldUntil = scheduler.nanoTime() + MAX_HOLD;
     }
   }
 
@@ -56,7 +62,7 @@ final class FileGroups {
 
   boolean areHeld() {
     Long end = heldUntil;
-    return end != null && System.nanoTime() - end < 0;
+    return end != null && scheduler.nanoTime() - end < 0;
   }
 
   void setDrainTime(LongSupplier time) {

@@ -12,9 +12,11 @@ import io.github.serfhandler.files.managed.GroupStatus.Counters;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.SharedThreads;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.MetricSink;
@@ -120,40 +122,37 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   private void add(List<FileSpec> specs, @Nullable FollowUp followUp, FileGroup.Context context) {
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = context.scheduler().worker(Activity.FILES);
     FileGroup group = new FileGroup(specs, followUp, context, worker);
     groups.add(group);
-    threads.add("files-" + group, worker, group::step, log);
+    threads.add(worker.name() + "-" + group, worker, group::step, log);
     if (!specs.isEmpty()) {
-      WorkerThread watcher = new WorkerThread();
-      Reactions edits = new Reactions(context.nanos(), FileEvents.SETTLE_TIME, watcher::signal);
+      WorkerThread watcher = context.scheduler().worker(Activity.EDITS);
+      Reactions edits =
+          new Reactions(context.scheduler()::nanoTime, FileEvents.SETTLE_TIME, watcher::signal);
       edits.add("edits of managed files", EDIT_SPACING, group::findEdits);
-      threads.add("edits-" + group, watcher, edits::run, log);
+      threads.add(watcher.name() + "-" + group, watcher, edits::run, log);
     }
     if (group.hasPrograms()) {
-      threads.add(
-          "live-" + group, group.follower, () -> DiskAccess.forbidIn(group::followSnapshots), log);
+      threads.add(group.follower.name() + "-" + group, group.follower, group::followSnapshots, log);
     }
   }
 
   private static FileGroup.Context context(
-      FileStore store, Path confDir, BiConsumer<Level, String> log, boolean once) {
+      Scheduler scheduler,
+      FileStore store,
+      Path confDir,
+      BiConsumer<Level, String> log,
+      boolean once) {
     return new FileGroup.Context(
         store,
         confDir.resolve(StateFile.FOLDER),
-        System::nanoTime,
+        scheduler,
         new ProgramRunner(),
         log,
         once,
         FileGroup.Context.twoBuffers(),
-        new FileGroups());
-  }
-
-  /** Starts keeping files up to date, without any commands from rules. */
-  public static ManagedFiles start(
-      List<FileSpec> files, FileStore store, Path confDir, System.Logger log) {
-    long created = System.nanoTime();
-    return start(files, List.of(), KeyWatchers.NONE, () -> created, store, confDir, log);
+        new FileGroups(scheduler));
   }
 
   /**
@@ -163,11 +162,12 @@ public final class ManagedFiles implements AutoCloseable {
    * @param followUps the commands to run after configuration changes, which must all differ
    * @param readers the programs that watch keys directly, and must also apply a change
    * @param drainedAt returns when a command last drained or undrained a service of this node, as
-   *     {@link System#nanoTime}. A reload that restarts such a service is not waited for, and the
-   *     changes that the restart causes in the files trigger no further reload.
+   *     {@link Scheduler#nanoTime}. A reload that restarts such a service is not waited for, and
+   *     the changes that the restart causes in the files trigger no further reload.
    * @param log receives each change of state once
    */
   public static ManagedFiles start(
+      Scheduler scheduler,
       List<FileSpec> files,
       List<? extends FollowUp> followUps,
       KeyWatchers readers,
@@ -175,7 +175,7 @@ public final class ManagedFiles implements AutoCloseable {
       FileStore store,
       Path confDir,
       System.Logger log) {
-    FileGroup.Context context = context(store, confDir, log::log, /* once= */ false);
+    FileGroup.Context context = context(scheduler, store, confDir, log::log, /* once= */ false);
     context.groups().setDrainTime(drainedAt);
     ManagedFiles started = new ManagedFiles(files, followUps, readers, context, confDir, log);
     DiskAccess.forbidUnder(started);
@@ -511,9 +511,10 @@ public final class ManagedFiles implements AutoCloseable {
             warnings.add(line);
           }
         };
-    FileGroup.Context context = context(store, confDir, log, /* once= */ true);
+    FileGroup.Context context = context(Scheduler.SYSTEM, store, confDir, log, /* once= */ true);
     for (List<FileSpec> specs : groups(files)) {
-      FileGroup group = new FileGroup(specs, null, context, new WorkerThread());
+      FileGroup group =
+          new FileGroup(specs, null, context, context.scheduler().worker(Activity.FILES));
       group.offer(snapshot);
       long ignored = group.step();
       updated.addAll(group.updated());

@@ -17,6 +17,9 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.client.internal.StreamListener;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.problem.legacy.ResponseToken;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -59,6 +62,7 @@ public final class AgentConnection implements AutoCloseable {
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  private final Scheduler scheduler;
   private final SerfClient client;
   private final Logger log;
   private final EventCounters counters = new EventCounters();
@@ -89,11 +93,12 @@ public final class AgentConnection implements AutoCloseable {
   private volatile @Nullable Reader reader;
 
   /** Creates a connection that owns the client and closes it in {@link #close}. */
-  public AgentConnection(SerfClient client, Logger log) {
+  public AgentConnection(Scheduler scheduler, SerfClient client, Logger log) {
+    this.scheduler = scheduler;
     this.client = client;
     this.log = log;
     this.buffered = new EventBuffer(counters, log);
-    this.deduplicator = new EventDeduplicator(client::stats, System::nanoTime, counters, log);
+    this.deduplicator = new EventDeduplicator(client::stats, scheduler::nanoTime, counters, log);
   }
 
   public SerfClient client() {
@@ -180,8 +185,7 @@ public final class AgentConnection implements AutoCloseable {
     EventStream open = stream;
     if (open != null) {
       stream = null;
-      Thread end = new Thread(open::close, "event-stream-end");
-      end.setDaemon(true);
+      Thread end = DaemonThreads.create("event-stream-end", open::close);
       end.start();
       streamCloser = end;
     }
@@ -253,12 +257,12 @@ public final class AgentConnection implements AutoCloseable {
   final class Reader {
     private final AgentHandlers handlers;
     private final Duration answerDelay;
-    private final WorkerThread reading = WorkerThread.shared();
-    private final WorkerThread delivering = WorkerThread.shared();
+    private final WorkerThread reading = scheduler.worker(Activity.HANDLER_EVENTS);
+    private final WorkerThread delivering = scheduler.worker(Activity.HANDLER_DELIVERY);
     private final AtomicBoolean isNew = new AtomicBoolean(true);
     private volatile boolean holding;
     private String lastReason = "";
-    private long nextClockCheck = System.nanoTime();
+    private long nextClockCheck = scheduler.nanoTime();
 
     /**
      * The number of buffered events that {@link #areFilesCurrent} applies to. If each event waited
@@ -286,8 +290,8 @@ public final class AgentConnection implements AutoCloseable {
       if (isNew.getAndSet(false)) {
         reader = this;
       }
-      reading.startInterruptible("handler-events", this::read, log);
-      delivering.startInterruptible("handler-delivery", this::deliver, log);
+      reading.startInterruptible(this::read, log);
+      delivering.startInterruptible(this::deliver, log);
       if (hasUncheckedClocks) {
         reading.signal();
       }
@@ -369,15 +373,15 @@ public final class AgentConnection implements AutoCloseable {
      * Checks the Lamport clocks if that is due, and returns the nanoseconds until the next check.
      */
     private long checkClocks() {
-      if (System.nanoTime() - nextClockCheck >= 0) {
+      if (scheduler.nanoTime() - nextClockCheck >= 0) {
         boolean unused = deduplicator.checkClocks();
-        nextClockCheck = System.nanoTime() + CLOCK_CHECK_INTERVAL.toNanos();
+        nextClockCheck = scheduler.nanoTime() + CLOCK_CHECK_INTERVAL.toNanos();
       }
       hasUncheckedClocks = !deduplicator.hasCheckedClocks();
       // The clocks of a node that is alone prove nothing, so it waits for the next pass.
       return !hasUncheckedClocks || handlers.isAlone()
           ? WorkerThread.NEVER
-          : Math.max(0, nextClockCheck - System.nanoTime());
+          : Math.max(0, nextClockCheck - scheduler.nanoTime());
     }
 
     private void take(SerfEvent event, EventStream open) {

@@ -41,6 +41,7 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.OpenConnections;
@@ -108,6 +109,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   private static final Delivery.Wait NO_WAIT = (delivery, queue) -> true;
 
+  private final Scheduler scheduler;
   private final SerfHandlerProxy proxy;
   private final LiveNode node = new LiveNode();
   private final Path confDir;
@@ -181,6 +183,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    * @param confDir the configuration directory
    */
   public AgentHandlers(
+      Scheduler scheduler,
       AgentConnection agent,
       SerfHandlerProxy proxy,
       HandlerLimits limits,
@@ -188,13 +191,14 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       Path confDir,
       FileStore store,
       Logger log) {
+    this.scheduler = scheduler;
     this.proxy = proxy;
     this.confDir = confDir;
     this.replica = replica;
     this.counters = agent.counters();
     this.reader = agent.new Reader(this, limits.answerDelay());
     this.statusFile = new StateFile(store, confDir, "handlers.json", log);
-    this.membersFile = new MembersFile(store, confDir, log);
+    this.membersFile = new MembersFile(scheduler, store, confDir, log);
     this.log = log;
     this.stopLimit = limits.stop();
     queries.register(
@@ -207,7 +211,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       for (int i = 2; queues.containsKey(name); i++) {
         name = handler.name() + " #" + i;
       }
-      HandlerQueue queue = new HandlerQueue(handler, context, known.getOrDefault(name, Map.of()));
+      HandlerQueue queue =
+          new HandlerQueue(scheduler, handler, context, known.getOrDefault(name, Map.of()));
       queues.put(name, queue);
       if (handler instanceof ConfigCallbacks callbacks) {
         callbacks.watch(replica, queue::isOpen, () -> triggerCallbacks(queue));
@@ -540,14 +545,14 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
         List.of(status.build(), queues.values().stream().map(HandlerQueue::revision).toList());
     if (last
         || !revision.equals(savedRevision)
-        || Reactions.isDue(nextRoutineStatus - System.nanoTime())) {
+        || Reactions.isDue(nextRoutineStatus - scheduler.nanoTime())) {
       List<HandlerStatus> all = statuses();
       String before = statusFile.latest();
       statusFile.writeStatus(status.put("handlers", Json.toArray(all, HandlerStatus::json)));
       boolean isIdle = all.stream().allMatch(one -> one.state() == HandlerStatus.State.IDLE);
       savedRevision = isIdle && statusFile.isWritten() ? revision : List.of();
       if (!before.equals(statusFile.latest())) {
-        nextRoutineStatus = System.nanoTime() + ROUTINE_STATUS_NANOS;
+        nextRoutineStatus = scheduler.nanoTime() + ROUTINE_STATUS_NANOS;
       }
     }
     if (last || !queues.values().stream().allMatch(HandlerQueue::isBuiltIn)) {

@@ -7,6 +7,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.DirectMessages;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,12 +28,14 @@ public final class EventRelay implements SnapshotListener {
   /** Events above this rate are left to gossip, which batches many events into one packet. */
   private static final int MAX_EVENTS_PER_SECOND = 50;
 
+  private final Scheduler scheduler;
   private final DirectMessages messages;
   private volatile List<Member> next = List.of();
   private long second;
   private int events;
 
-  public EventRelay(DirectMessages messages) {
+  public EventRelay(Scheduler scheduler, DirectMessages messages) {
+    this.scheduler = scheduler;
     this.messages = messages;
   }
 
@@ -68,7 +71,7 @@ public final class EventRelay implements SnapshotListener {
   }
 
   private synchronized boolean exceedsRateLimit() {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (events == 0 || now - second >= SECOND) {
       second = now;
       events = 0;

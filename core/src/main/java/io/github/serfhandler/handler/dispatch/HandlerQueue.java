@@ -14,7 +14,9 @@ import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.ScriptHandler;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.util.MetricSink;
@@ -72,14 +74,16 @@ final class HandlerQueue {
   private static final class Call {
     final SerfEvent event;
     final Thread thread = Thread.currentThread();
-    final Instant begin = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+    final Instant begin;
     boolean stuck;
 
-    Call(SerfEvent event) {
+    Call(SerfEvent event, Instant now) {
       this.event = event;
+      this.begin = now.truncatedTo(ChronoUnit.MILLIS);
     }
   }
 
+  private final Scheduler scheduler;
   private final Handler handler;
   private final Context context;
   private final Trigger changes = new Trigger();
@@ -141,7 +145,8 @@ final class HandlerQueue {
    *
    * @param known the members that an earlier process has delivered to the handler
    */
-  HandlerQueue(Handler handler, Context context, Map<String, Member> known) {
+  HandlerQueue(Scheduler scheduler, Handler handler, Context context, Map<String, Member> known) {
+    this.scheduler = scheduler;
     this.handler = handler;
     this.context = context;
     this.members = new KnownMembers(known, handler instanceof ScriptHandler);
@@ -175,8 +180,7 @@ final class HandlerQueue {
   }
 
   private Thread newThread(Runnable task) {
-    Thread thread = new Thread(null, task, "handler-" + handler.name(), STACK_BYTES);
-    thread.setDaemon(true);
+    Thread thread = DaemonThreads.create("handler-" + handler.name(), task, STACK_BYTES);
     // Libraries in a user's jar look for their classes here.
     thread.setContextClassLoader(handler.getClass().getClassLoader());
     return thread;
@@ -384,7 +388,9 @@ final class HandlerQueue {
    */
   synchronized String delay() {
     Call call = current;
-    if (call == null || (!call.stuck && Instant.now().minus(BUSY_THRESHOLD).isBefore(call.begin))) {
+    if (call == null
+        || (!call.stuck
+            && scheduler.clock().instant().minus(BUSY_THRESHOLD).isBefore(call.begin))) {
       return "";
     }
     return "the handler %s %s %s"
@@ -518,7 +524,7 @@ final class HandlerQueue {
    * null.
    */
   private boolean call(SerfEvent event, @Nullable Delivery delivery) {
-    Call call = new Call(event);
+    Call call = new Call(event, scheduler.clock().instant());
     boolean isRoutine = delivery == null && isBuiltIn();
     synchronized (this) {
       current = call;

@@ -9,6 +9,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
 import java.lang.System.Logger;
 import java.net.InetAddress;
@@ -26,11 +27,14 @@ import java.util.Map;
 public final class MembersFile {
   public static final String NAME = "members.json";
 
+  private final Scheduler scheduler;
   private final StateFile file;
   private Map<String, Map<String, Member>> written = Map.of();
-  private long nextWrite = System.nanoTime();
+  private long nextWrite;
 
-  MembersFile(FileStore store, Path confDir, Logger log) {
+  MembersFile(Scheduler scheduler, FileStore store, Path confDir, Logger log) {
+    this.scheduler = scheduler;
+    this.nextWrite = scheduler.nanoTime();
     this.file = new StateFile(store, confDir, NAME, log);
   }
 
@@ -69,7 +73,7 @@ public final class MembersFile {
    * @param last whether to bypass the throttle because the process is exiting
    */
   void write(Map<String, Map<String, Member>> known, boolean last) {
-    long start = System.nanoTime();
+    long start = scheduler.nanoTime();
     if (known.isEmpty()) { // The map is empty before the first pass.
       return;
     }
@@ -94,7 +98,7 @@ public final class MembersFile {
     file.write(JsonArray.of(states).compact() + "\n");
     if (file.isWritten()) {
       written = known;
-      nextWrite = System.nanoTime() + 50 * (System.nanoTime() - start);
+      nextWrite = scheduler.nanoTime() + 50 * (scheduler.nanoTime() - start);
     }
   }
 

@@ -19,7 +19,8 @@ import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.network.api.IndexedData.IndexedPart;
 import io.github.serfhandler.network.api.ReceivedEvents.Received;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,20 +50,20 @@ public final class ClusterEndpoints implements AutoCloseable {
   private static final long COORDINATES_NANOS = 60_000_000_000L;
   private static final String ALL = "";
 
+  private final Scheduler scheduler;
   private final Supplier<SerfClient> agent;
   private final Supplier<@Nullable Snapshot> snapshot;
 
   /** Runs Serf commands one at a time; a join can take 10 s. */
-  private final ExecutorService commands = WorkerThread.executor("api-commands", MAX_COMMANDS);
+  private final ExecutorService commands;
 
   /** Completes blocking queries when their wait ends. Its queue is unbounded. */
-  private final ExecutorService answers = WorkerThread.executor("api-fleet", Integer.MAX_VALUE);
+  private final ExecutorService answers;
 
-  private final ReceivedEvents events = new ReceivedEvents(answers);
+  private final ReceivedEvents events;
 
   /** The most recently fetched coordinates of the live nodes. */
-  private final IndexedData<Map<String, Coordinate>> coordinates =
-      new IndexedData<>(Map.of(), System.currentTimeMillis(), answers);
+  private final IndexedData<Map<String, Coordinate>> coordinates;
 
   // Confined to the command thread.
   private List<String> measured = List.of();
@@ -74,7 +75,13 @@ public final class ClusterEndpoints implements AutoCloseable {
    * @param agent returns a new connection to the Serf agent, which is closed after use
    * @param snapshot returns the latest snapshot; null before the first
    */
-  public ClusterEndpoints(Supplier<SerfClient> agent, Supplier<@Nullable Snapshot> snapshot) {
+  public ClusterEndpoints(
+      Scheduler scheduler, Supplier<SerfClient> agent, Supplier<@Nullable Snapshot> snapshot) {
+    this.scheduler = scheduler;
+    this.commands = scheduler.executor(Activity.API_COMMANDS, MAX_COMMANDS);
+    this.answers = scheduler.executor(Activity.API_FLEET, Integer.MAX_VALUE);
+    this.events = new ReceivedEvents(scheduler, answers);
+    this.coordinates = new IndexedData<>(Map.of(), scheduler.clock().millis(), answers);
     this.agent = agent;
     this.snapshot = snapshot;
   }
@@ -242,7 +249,7 @@ public final class ClusterEndpoints implements AutoCloseable {
    */
   private Map<String, Coordinate> fetchCoordinates(SerfClient client) {
     List<String> names = nodes("");
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (!names.equals(measured) || now - measuredAt > COORDINATES_NANOS) {
       Map<String, Coordinate> found = new TreeMap<>();
       for (String name : names) {

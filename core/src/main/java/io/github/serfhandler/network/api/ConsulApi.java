@@ -11,7 +11,8 @@ import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.Sender;
 import io.github.serfhandler.network.api.kv.KeyValues;
 import io.github.serfhandler.network.api.kv.KeyView;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DownReasons;
 import java.util.List;
 import java.util.Map;
@@ -67,20 +68,21 @@ public final class ConsulApi implements AutoCloseable {
    * @param reasons supplies the reasons why services are down; the caller closes it
    */
   public ConsulApi(
+      Scheduler scheduler,
       boolean joined,
       ConfigIndex configuration,
       boolean showsKeys,
       ReasonQueries reasons,
       System.Logger log) {
     this.joined = joined;
-    this.executor = WorkerThread.executor("api", Integer.MAX_VALUE);
+    this.executor = scheduler.executor(Activity.API, Integer.MAX_VALUE);
     this.catalog =
         new IndexedData<>(
             new CatalogData(Snapshot.of(View.EMPTY), DownReasons.NONE, false),
-            System.currentTimeMillis(),
+            scheduler.clock().millis(),
             executor);
-    this.keyView = new KeyView(configuration, showsKeys, log);
-    this.keyValues = new KeyValues(keyView);
+    this.keyView = new KeyView(scheduler, configuration, showsKeys, log);
+    this.keyValues = new KeyValues(scheduler, keyView);
     this.reasons = reasons;
     reasons.onChange(this::invalidate);
   }

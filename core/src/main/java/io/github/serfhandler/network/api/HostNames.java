@@ -4,6 +4,8 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
@@ -60,22 +62,26 @@ final class HostNames implements AutoCloseable {
   private final Supplier<@Nullable Snapshot> snapshot;
   private final AnonymousAccessPolicy openAccess;
   private final Resolver resolver;
-  private final UserQueues lookups = new UserQueues("api-names", HostNames::maxLookups, MAX_USERS);
+  private final UserQueues lookups;
 
   /** The limit on registrations bounds the number of users. */
-  private final UserQueues refreshes = new UserQueues("host-names", user -> 1, Integer.MAX_VALUE);
+  private final UserQueues refreshes;
 
   private volatile boolean isClosed;
-  private final WorkerThread refreshThread = WorkerThread.shared();
+  private final WorkerThread refreshThread;
 
   /** The last address that was refused for each service, by service ID. */
   private final Map<String, InetAddress> refused = new ConcurrentHashMap<>();
 
   HostNames(
+      Scheduler scheduler,
       LocalServices services,
       Supplier<@Nullable Snapshot> snapshot,
       AnonymousAccessPolicy openAccess,
       Resolver resolver) {
+    this.lookups = new UserQueues(scheduler, Activity.API_NAMES, HostNames::maxLookups, MAX_USERS);
+    this.refreshes = new UserQueues(scheduler, Activity.HOST_LOOKUPS, user -> 1, Integer.MAX_VALUE);
+    this.refreshThread = scheduler.worker(Activity.HOST_NAMES);
     this.services = services;
     this.snapshot = snapshot;
     this.openAccess = openAccess;
@@ -134,7 +140,7 @@ final class HostNames implements AutoCloseable {
   /** Starts refreshing host names periodically if any service has one. */
   void startRefreshing() {
     if (!registered().isEmpty()) {
-      refreshThread.start("host-names", this::refreshStep, LOG);
+      refreshThread.start(this::refreshStep, LOG);
       refreshThread.signalWithin(REFRESH_NANOS);
     }
   }

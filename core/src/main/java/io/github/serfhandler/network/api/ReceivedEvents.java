@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.network.api.IndexedData.IndexedPart;
+import io.github.serfhandler.schedule.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,8 +65,8 @@ final class ReceivedEvents implements AutoCloseable {
   private final List<Sent> sent = new ArrayList<>();
 
   /** Creates an empty list. The executor completes blocking queries. */
-  ReceivedEvents(Executor executor) {
-    data = new IndexedData<>(List.of(), System.currentTimeMillis(), executor);
+  ReceivedEvents(Scheduler scheduler, Executor executor) {
+    data = new IndexedData<>(List.of(), scheduler.clock().millis(), executor);
   }
 
   void add(UserEvent event) {

@@ -17,6 +17,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.filter.Filter;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -93,8 +94,10 @@ public final class RegistrationApi implements AutoCloseable {
    *
    * @param snapshot returns the latest snapshot; null before the first
    */
-  public RegistrationApi(LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
+  public RegistrationApi(
+      Scheduler scheduler, LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
     this(
+        scheduler,
         services,
         snapshot,
         new NodeAddresses(),
@@ -103,6 +106,7 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   RegistrationApi(
+      Scheduler scheduler,
       LocalServices services,
       Supplier<@Nullable Snapshot> snapshot,
       NodeAddresses addresses,
@@ -112,7 +116,7 @@ public final class RegistrationApi implements AutoCloseable {
     this.log = log;
     this.openAccess = new AnonymousAccessPolicy(services, snapshot, addresses);
     this.answers = new LocalResponses(services, snapshot);
-    this.names = new HostNames(services, snapshot, openAccess, resolver);
+    this.names = new HostNames(scheduler, services, snapshot, openAccess, resolver);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.http.AccessPolicy.Rejection;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -25,15 +26,18 @@ public final class RejectedClients {
 
   private static final int MAX_CLIENTS = 3;
 
+  private final Scheduler scheduler;
   private final System.Logger log;
 
   /** The clients that were reported in this interval, by whether the report was a warning. */
   private final Map<Boolean, Set<String>> reported = new HashMap<>();
 
-  private long intervalStart = System.nanoTime();
+  private long intervalStart;
 
   /** Creates a reporter that logs {@link Incident}s. */
-  public RejectedClients(System.Logger log) {
+  public RejectedClients(Scheduler scheduler, System.Logger log) {
+    this.scheduler = scheduler;
+    this.intervalStart = scheduler.nanoTime();
     this.log = log;
   }
 
@@ -42,8 +46,8 @@ public final class RejectedClients {
     if (rejection.client().isLoopbackAddress() || rejection.path().startsWith("/ui/")) {
       return;
     }
-    if (System.nanoTime() - intervalStart >= INTERVAL_NANOS) {
-      intervalStart = System.nanoTime();
+    if (scheduler.nanoTime() - intervalStart >= INTERVAL_NANOS) {
+      intervalStart = scheduler.nanoTime();
       reported.clear();
     }
     boolean isWarning = rejection.isLostChange();

@@ -1,7 +1,8 @@
 package io.github.serfhandler.network.api;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.definition.Owner;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,12 +23,13 @@ final class UserQueues implements AutoCloseable {
     final ExecutorService executor;
     int tasks;
 
-    Queue(String threadName) {
-      executor = WorkerThread.executor(threadName, Integer.MAX_VALUE);
+    Queue(ExecutorService executor) {
+      this.executor = executor;
     }
   }
 
-  private final String threadName;
+  private final Scheduler scheduler;
+  private final Activity activity;
   private final ToIntFunction<Owner> maxTasks;
   private final int maxUsers;
 
@@ -43,8 +45,9 @@ final class UserQueues implements AutoCloseable {
    * @param maxTasks returns the maximum number of unfinished tasks for a user
    * @param maxUsers how many unprivileged users may have a queue; a trusted user always gets one
    */
-  UserQueues(String threadName, ToIntFunction<Owner> maxTasks, int maxUsers) {
-    this.threadName = threadName;
+  UserQueues(Scheduler scheduler, Activity activity, ToIntFunction<Owner> maxTasks, int maxUsers) {
+    this.scheduler = scheduler;
+    this.activity = activity;
     this.maxTasks = maxTasks;
     this.maxUsers = maxUsers;
   }
@@ -61,7 +64,8 @@ final class UserQueues implements AutoCloseable {
     if (isFull || isClosed) {
       throw new RejectedExecutionException();
     }
-    Queue queue = known == null ? new Queue(threadName) : known;
+    Queue queue =
+        known == null ? new Queue(scheduler.executor(activity, Integer.MAX_VALUE)) : known;
     CompletableFuture<T> result =
         CompletableFuture.supplyAsync(
             () -> {

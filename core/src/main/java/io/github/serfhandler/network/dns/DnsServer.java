@@ -3,6 +3,8 @@ package io.github.serfhandler.network.dns;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.OpenFiles;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -59,6 +61,7 @@ public final class DnsServer implements AutoCloseable {
   /** How often to try an ephemeral port, because a free TCP port may already be in use for UDP. */
   private static final int PORT_TRIES = 20;
 
+  private final Scheduler scheduler;
   private final DnsSettings settings;
   private final Logger log;
   private final DatagramSocket udp = new DatagramSocket(null);
@@ -83,9 +86,11 @@ public final class DnsServer implements AutoCloseable {
   private @Nullable DnsZone zone;
 
   @GuardedBy("this")
-  private long nextScan = System.nanoTime();
+  private long nextScan;
 
-  private DnsServer(DnsSettings settings, Logger log) throws IOException {
+  private DnsServer(Scheduler scheduler, DnsSettings settings, Logger log) throws IOException {
+    this.scheduler = scheduler;
+    this.nextScan = scheduler.nanoTime();
     this.settings = settings;
     this.log = log;
   }
@@ -95,9 +100,10 @@ public final class DnsServer implements AutoCloseable {
    *
    * @throws IOException if the address cannot be used; the message does not include the address
    */
-  public static DnsServer start(DnsSettings settings, Logger log) throws IOException {
+  public static DnsServer start(Scheduler scheduler, DnsSettings settings, Logger log)
+      throws IOException {
     for (int tries = 1; ; tries++) {
-      DnsServer server = new DnsServer(settings, log);
+      DnsServer server = new DnsServer(scheduler, settings, log);
       try {
         server.tcp.bind(settings.listen());
         server.openUdp(server.udp, server.tcp.getInetAddress());
@@ -126,10 +132,10 @@ public final class DnsServer implements AutoCloseable {
   private synchronized void followAddresses() throws IOException {
     if (!tcp.getInetAddress().isAnyLocalAddress()
         || udp.isClosed()
-        || System.nanoTime() - nextScan < 0) {
+        || scheduler.nanoTime() - nextScan < 0) {
       return;
     }
-    nextScan = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    nextScan = scheduler.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     List<InetAddress> addresses =
         NetworkInterface.networkInterfaces()
             .flatMap(NetworkInterface::inetAddresses)
@@ -153,9 +159,7 @@ public final class DnsServer implements AutoCloseable {
   }
 
   private static void startThread(String name, Runnable task) {
-    Thread thread = new Thread(null, task, name, STACK_BYTES);
-    thread.setDaemon(true);
-    thread.start();
+    DaemonThreads.create(name, task, STACK_BYTES).start();
   }
 
   /** Returns the address on which the server listens for both UDP and TCP. */

@@ -17,10 +17,10 @@ import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.problem.ProblemList;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -60,7 +60,7 @@ public final class Dashboard implements AutoCloseable {
   private final StaticFiles files = new StaticFiles();
   private final PageState state;
   private final PeerQueries others;
-  private final ExecutorService queries = WorkerThread.executor("dashboard-queries", MAX_QUERIES);
+  private final ExecutorService queries;
 
   /**
    * Creates a dashboard that has no data yet.
@@ -74,6 +74,7 @@ public final class Dashboard implements AutoCloseable {
    * @param monitor queries the other nodes
    */
   public Dashboard(
+      Scheduler scheduler,
       Options options,
       ConfigStore configuration,
       ConsulApi api,
@@ -83,22 +84,23 @@ public final class Dashboard implements AutoCloseable {
       Supplier<SerfClient> agent,
       ClusterMonitor monitor,
       History history,
-      Clock clock,
       System.Logger log) {
+    this.queries = scheduler.executor(Activity.DASHBOARD_QUERIES, MAX_QUERIES);
     this.showsContents = options.showsContents();
     this.configuration = configuration;
     this.api = api;
-    this.others = new PeerQueries(agent, System::nanoTime);
+    this.others = new PeerQueries(agent, scheduler::nanoTime);
     this.state =
         new PageState(
+            scheduler,
             options,
             StaticFiles.version(),
             new LocalSections(work, services, options.plainFiles()),
             problems,
             monitor,
             history,
-            new HistoryFile(new FileStore(clock, notice -> {}), configuration.folder(), log),
-            clock,
+            new HistoryFile(
+                new FileStore(scheduler.clock(), notice -> {}), configuration.folder(), log),
             log);
     ConfigKeys keys = new ConfigKeys();
     api.onConfiguration((index, news) -> keys.scan(index, news).ifPresent(state::show));

@@ -20,10 +20,11 @@ import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.DownReasons;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -58,16 +59,16 @@ final class PageState implements AutoCloseable {
   private static final long CLOSE_MILLIS = 1000;
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private final Scheduler scheduler;
   private final Dashboard.Options options;
   private final String page;
   private final ProblemList problems;
   private final ClusterMonitor monitor;
   private final History changes;
   private final HistoryFile historyFile;
-  private final Clock clock;
   private final System.Logger log;
   private final ExecutorService executor;
-  private final WorkerThread timer = WorkerThread.shared();
+  private final WorkerThread timer;
   private final IndexedData<Overview> data;
 
   /** The number of requests in progress. */
@@ -105,6 +106,7 @@ final class PageState implements AutoCloseable {
    * @param page a version string that changes with the page's scripts
    */
   PageState(
+      Scheduler scheduler,
       Dashboard.Options options,
       String page,
       LocalSections local,
@@ -112,8 +114,9 @@ final class PageState implements AutoCloseable {
       ClusterMonitor monitor,
       History changes,
       HistoryFile historyFile,
-      Clock clock,
       System.Logger log) {
+    this.scheduler = scheduler;
+    this.timer = scheduler.worker(Activity.DASHBOARD_TIMER);
     this.options = options;
     this.page = page;
     this.local = local;
@@ -121,17 +124,16 @@ final class PageState implements AutoCloseable {
     this.monitor = monitor;
     this.changes = changes;
     this.historyFile = historyFile;
-    this.clock = clock;
     this.log = log;
-    this.started = clock.millis();
+    this.started = scheduler.clock().millis();
     this.savedAt = started;
-    this.executor = WorkerThread.executor("dashboard", Integer.MAX_VALUE);
+    this.executor = scheduler.executor(Activity.DASHBOARD, Integer.MAX_VALUE);
     this.data = new IndexedData<>(new Overview(Map.of()), started, executor);
     executor.execute(() -> historyFile.read().ifPresent(this::restore));
     monitor.reasons().onChange(this::updateSoon);
     changes.onChange(this::updateSoon);
     problems.onEvaluated(this::updateSoon);
-    timer.start("dashboard-timer", this::tick, log);
+    timer.start(this::tick, log);
   }
 
   /** The update schedules the next call, if one is needed. */
@@ -147,7 +149,7 @@ final class PageState implements AutoCloseable {
   }
 
   private boolean isSaveDue() {
-    return isUnsaved && clock.millis() - savedAt >= SAVE_INTERVAL_MILLIS;
+    return isUnsaved && scheduler.clock().millis() - savedAt >= SAVE_INTERVAL_MILLIS;
   }
 
   /** Restores the history that an earlier process saved. */
@@ -214,7 +216,8 @@ final class PageState implements AutoCloseable {
     }
     shown = snapshot;
     shownResponses = null;
-    Map<String, Row> rows = history.update(snapshot.catalog(), mayHaveForgotten, clock.millis());
+    Map<String, Row> rows =
+        history.update(snapshot.catalog(), mayHaveForgotten, scheduler.clock().millis());
     sections.put("nodes", Section.of(List.copyOf(rows.values()), Row::json));
     sections.put("verdicts", ServiceSections.verdicts(snapshot));
     isUnsaved = true;
@@ -235,7 +238,7 @@ final class PageState implements AutoCloseable {
     offered = null;
     executor.execute(
         () -> {
-          agentLost = agentLost > 0 ? agentLost : clock.millis();
+          agentLost = agentLost > 0 ? agentLost : scheduler.clock().millis();
           update();
         });
   }
@@ -252,7 +255,8 @@ final class PageState implements AutoCloseable {
       updateSections();
     } else if (isUnsaved) {
       timer.signalWithin(
-          TimeUnit.MILLISECONDS.toNanos(savedAt + SAVE_INTERVAL_MILLIS - clock.millis()));
+          TimeUnit.MILLISECONDS.toNanos(
+              savedAt + SAVE_INTERVAL_MILLIS - scheduler.clock().millis()));
     }
   }
 
@@ -320,7 +324,7 @@ final class PageState implements AutoCloseable {
    * history is larger than most changes.
    */
   private void stageHistory() {
-    savedAt = clock.millis();
+    savedAt = scheduler.clock().millis();
     isUnsaved = false;
     historyFile.setLatest(
         JsonObject.builder()

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.check;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.service.check.Probe.Verdict;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.util.Addresses;
@@ -150,11 +151,7 @@ public final class CheckRunner implements Closeable {
         THREAD_SECONDS,
         TimeUnit.SECONDS,
         queue,
-        task -> {
-          Thread thread = new Thread(task, name);
-          thread.setDaemon(true);
-          return thread;
-        },
+        DaemonThreads.named(name),
         (task, full) -> queue.put(task));
   }
 

@@ -97,32 +97,6 @@ public record CheckSpec(
     }
   }
 
-  /** Creates a check without {@link CheckOptions}. */
-  public CheckSpec(
-      String id,
-      String name,
-      CheckKind kind,
-      List<String> target,
-      Duration interval,
-      Duration timeout,
-      int rise,
-      int fall,
-      Duration deregisterAfter,
-      HealthStatus first) {
-    this(
-        id,
-        name,
-        kind,
-        target,
-        interval,
-        timeout,
-        rise,
-        fall,
-        deregisterAfter,
-        first,
-        CheckOptions.NONE);
-  }
-
   /** Returns a copy with another ID. */
   public CheckSpec withId(String other) {
     return with(other, options);

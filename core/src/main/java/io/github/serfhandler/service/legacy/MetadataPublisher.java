@@ -25,7 +25,9 @@ import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.legacy.MetadataPlan.Other;
@@ -34,7 +36,6 @@ import io.github.serfhandler.service.replication.RecordedService;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.RateLimiter;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -85,15 +86,15 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   private static final int MAX_LOGGED_ONCE = 1000;
 
+  private final Scheduler scheduler;
   private final Replica replica;
   private final Supplier<Demand> demand;
   private final GossipBudget budget;
   private final UnaryOperator<Update> signer;
   private final @Nullable Broadcaster broadcaster;
-  private final Clock clock;
   private final DoubleSupplier random;
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
   private volatile SortedMap<String, RecordedService> recorded = new TreeMap<>();
@@ -114,7 +115,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /** The rate limit of each key that has changed recently. */
   private final Map<Key, RateLimiter> limits = new HashMap<>();
 
-  private final PassLimiter passes = new PassLimiter(System::nanoTime);
+  private final PassLimiter passes;
   private final MetadataCleanup cleanup;
 
   private final Set<String> logged = new HashSet<>();
@@ -201,21 +202,23 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    * @param random returns numbers from 0 to 1
    */
   public MetadataPublisher(
+      Scheduler scheduler,
       Supplier<Demand> demand,
       GossipBudget budget,
       Replica replica,
       UnaryOperator<Update> signer,
       @Nullable Broadcaster broadcaster,
-      Clock clock,
       DoubleSupplier random,
       System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.METADATA_PUBLISHER);
+    this.passes = new PassLimiter(scheduler::nanoTime);
     this.demand = demand;
     this.budget = budget;
     this.cleanup = new MetadataCleanup(random);
     this.replica = replica;
     this.signer = signer;
     this.broadcaster = broadcaster;
-    this.clock = clock;
     this.random = random;
     this.log = log;
   }
@@ -236,7 +239,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   public void checkDemand() {
     Demand now = demand.get();
     if (hasSnapshot.get() && (now == Demand.PUBLISH || hasKeys.get())) {
-      worker.start("metadata-publisher", this::work, log);
+      worker.start(this::work, log);
     }
     if (now != lastDemand) {
       Reactions.resultChanged();
@@ -251,7 +254,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       return wait;
     }
     passes.begin();
-    long next = publish(System.nanoTime());
+    long next = publish(scheduler.nanoTime());
     passes.end(recorded.size());
     return next;
   }
@@ -365,7 +368,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    * that a new node that has not received the key yet still supersedes the existing version.
    */
   private Update next(Key key, Optional<JsonObject> content) throws InterruptedException {
-    long minutes = Duration.ofMillis(clock.millis()).toMinutes();
+    long minutes = Duration.ofMillis(scheduler.clock().millis()).toMinutes();
     return signer.apply(
         Update.of(key, NextVersion.of(replica.store(), key).atLeast(minutes).number(), content));
   }

@@ -6,12 +6,12 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -109,7 +109,7 @@ public record DrainRequest(
       ServiceTags present,
       @Nullable SerfClient serf)
       throws IOException, InterruptedException {
-    LocalServices services = new LocalServices(Clock.systemUTC());
+    LocalServices services = new LocalServices(Scheduler.SYSTEM);
     services.open(store, confDir);
     services.configure(configured);
     services.adopt(present);

@@ -187,19 +187,7 @@ public final class Drainer {
    *
    * @param service {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} in the node's
    *     first product, or {@link LocalServices#ALL}
-   */
-  public void drain(String service) {
-    drain(service, "");
-  }
-
-  /** Drains a service with a reason for operators, which may be empty. */
-  public void drain(String service, String reason) {
-    drain(service, reason, Owner.OPERATOR);
-  }
-
-  /**
-   * Drains a service on behalf of an API client.
-   *
+   * @param reason a text for operators, which may be empty
    * @throws NotAllowedException if the client may not change every matching instance
    */
   public void drain(String service, String reason, Owner by) {

@@ -11,6 +11,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.check.CheckState;
@@ -25,7 +26,6 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -89,16 +88,16 @@ public final class LocalServices {
           RegistrationStore.JOURNAL,
           RegistrationStore.NODE_FILE);
 
+  private final Scheduler scheduler;
+
   /** Fires after each change that can start a problem. */
   final Trigger changes = new Trigger();
 
-  private final Clock clock;
-  private final LongSupplier nanoTime;
   private final Registrar registrar;
   private final Drainer drainer;
   private final CheckLoop checkLoop;
   private final CheckRequests checkRequests;
-  private final RegistryWriter writer = new RegistryWriter(this);
+  private final RegistryWriter writer;
   private final RegistryCommit commit;
 
   @GuardedBy("this")
@@ -148,19 +147,16 @@ public final class LocalServices {
   private volatile Runnable recorder = () -> {};
 
   /** Creates an empty registry, which saves nothing until {@link #open} is called. */
-  public LocalServices(Clock clock) {
-    this(clock, System::nanoTime);
-  }
-
-  LocalServices(Clock clock, LongSupplier nanoTime) {
-    this.clock = clock;
-    this.nanoTime = nanoTime;
-    this.checkRequests = new CheckRequests(nanoTime);
-    this.registrations = new Registrations(clock, nanoTime, writer, this::requestCommit);
-    this.drains = new Drains(registrations, clock, this, this::requestCommit);
+  public LocalServices(Scheduler scheduler) {
+    this.scheduler = scheduler;
+    this.writer = new RegistryWriter(scheduler, this);
+    this.checkRequests = new CheckRequests(scheduler::nanoTime);
+    this.registrations =
+        new Registrations(scheduler.clock(), scheduler::nanoTime, writer, this::requestCommit);
+    this.drains = new Drains(registrations, scheduler.clock(), this, this::requestCommit);
     this.commit = new RegistryCommit(this, registrations, drains);
     this.tags = new AnnouncedTags(registrations, this::withUntagged, this, writer);
-    this.announcer = new Announcer(registrations, drains, tags, nanoTime);
+    this.announcer = new Announcer(registrations, drains, tags, scheduler::nanoTime);
     this.checkLoop = new CheckLoop(this, registrations, drains, announcer);
     this.registrar = new Registrar(this, registrations, drains, tags, announcer);
     this.drainer = new Drainer(this, registrations, drains, tags, announcer, writer);
@@ -251,7 +247,7 @@ public final class LocalServices {
   }
 
   long now() {
-    return nanoTime.getAsLong();
+    return scheduler.nanoTime();
   }
 
   /** Returns whether a configuration directory has registrations that this user can read. */
@@ -429,7 +425,7 @@ public final class LocalServices {
 
   /** Returns the content for the status file when the monitor stops. */
   String lastStatus() {
-    return ServiceStatusFile.last(this, clock.instant());
+    return ServiceStatusFile.last(this, scheduler.clock().instant());
   }
 
   /**
@@ -744,7 +740,7 @@ public final class LocalServices {
 
   /** Returns a new limiter for work that visits all services after each change. */
   PassLimiter newPassLimiter() {
-    return new PassLimiter(nanoTime);
+    return new PassLimiter(scheduler::nanoTime);
   }
 
   /** Returns the number of services. */

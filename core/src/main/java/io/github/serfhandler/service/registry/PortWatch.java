@@ -1,5 +1,6 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -40,6 +41,7 @@ final class PortWatch {
   /** A port of this machine responds immediately or not at all. */
   private static final Duration TIMEOUT = Duration.ofMillis(10);
 
+  private final Scheduler scheduler;
   private final LocalServices services;
 
   /** The port of each service, which is expensive to derive from its checks. */
@@ -47,9 +49,11 @@ final class PortWatch {
 
   private @Nullable InetAddress node;
   private int position;
-  private long due = System.nanoTime();
+  private long due;
 
-  PortWatch(LocalServices services) {
+  PortWatch(Scheduler scheduler, LocalServices services) {
+    this.scheduler = scheduler;
+    this.due = scheduler.nanoTime();
     this.services = services;
   }
 
@@ -59,7 +63,7 @@ final class PortWatch {
    * @param address the address of this node; null while it is unknown
    */
   long step(@Nullable InetAddress address) {
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (due - now > 0) {
       return due - now;
     }

@@ -56,16 +56,9 @@ public final class Registrar {
   }
 
   /**
-   * Registers a service for a trusted API client. It replaces the service with the same ID, and any
-   * that {@link Registrations} identifies as an earlier start of the same application. Unchanged
-   * checks keep their state.
-   */
-  public void register(LocalService service) {
-    register(service, Owner.TRUSTED);
-  }
-
-  /**
-   * Registers a service for an API client.
+   * Registers a service for an API client. It replaces the service with the same ID, and any that
+   * {@link Registrations} identifies as an earlier start of the same application. Unchanged checks
+   * keep their state.
    *
    * @param by the client. Any local user can register without a token, so the tags and metadata of
    *     such a service are not signed, and its checks cannot take another owner's instance at the
@@ -492,18 +485,10 @@ public final class Registrar {
   }
 
   /**
-   * Applies a trusted status report for a ttl check. The status takes effect immediately.
+   * Applies an API client's status report for a ttl check. The status takes effect immediately.
    *
    * @param output any text; it is reduced to one line of at most 500 characters
    * @return false if the check is unknown
-   */
-  public boolean report(String checkId, HealthStatus status, String output) {
-    return report(checkId, status, output, Owner.TRUSTED);
-  }
-
-  /**
-   * Applies a status report for a ttl check on behalf of an API client.
-   *
    * @throws NotAllowedException if the check belongs to another user, or another user reports for
    *     it
    */

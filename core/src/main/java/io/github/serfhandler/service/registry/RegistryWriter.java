@@ -2,6 +2,8 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -40,7 +42,7 @@ final class RegistryWriter {
   /** The mutable fields are used only in its transactions. */
   private final LocalServices registry;
 
-  private final BackgroundWriter writer = new BackgroundWriter("services", this::write, LOG);
+  private final BackgroundWriter writer;
   private final Set<Part> changed = new LinkedHashSet<>();
   private final List<Waiter> waiters = new ArrayList<>();
   private final Trigger failedWrites = new Trigger();
@@ -48,7 +50,8 @@ final class RegistryWriter {
   /** The parts that the change in {@link #saving} has touched so far; null outside that call. */
   private @Nullable Set<Part> touched;
 
-  RegistryWriter(LocalServices registry) {
+  RegistryWriter(Scheduler scheduler, LocalServices registry) {
+    this.writer = new BackgroundWriter(scheduler.worker(Activity.SERVICES), this::write, LOG);
     this.registry = registry;
   }
 

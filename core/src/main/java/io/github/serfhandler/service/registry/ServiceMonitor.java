@@ -14,8 +14,10 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckLog;
@@ -108,19 +110,19 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   private static final long STATUS_NANOS = Duration.ofSeconds(1).toNanos();
 
+  private final Scheduler scheduler;
   private final LocalServices services;
   private final SerfClient client;
   private final GossipBudget budget;
   private final StateFile statusFile;
   private final StateFile privateFile;
-  private final BackgroundWriter status =
-      new BackgroundWriter("checks-status", this::writeFiles, LOG);
+  private final BackgroundWriter status;
   private final CheckRunner runner = new CheckRunner();
-  private final WorkerThread checker = new WorkerThread();
-  private final WorkerThread recorder = WorkerThread.shared();
-  private final WorkerThread announcer = WorkerThread.shared();
-  private final WorkerThread watcher = new WorkerThread();
-  private final WorkerThread resolver = WorkerThread.shared();
+  private final WorkerThread checker;
+  private final WorkerThread recorder;
+  private final WorkerThread announcer;
+  private final WorkerThread watcher;
+  private final WorkerThread resolver;
   private final DefinitionResolver names;
 
   /** Null if ports are not watched. */
@@ -161,12 +163,21 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    * @param client the client of the local Serf agent, whose tags are set
    */
   public ServiceMonitor(
+      Scheduler scheduler,
       LocalServices services,
       SerfClient client,
       GossipBudget budget,
       FileStore store,
-      Path confDir,
-      long now) {
+      Path confDir) {
+    this.scheduler = scheduler;
+    this.status =
+        new BackgroundWriter(scheduler.worker(Activity.CHECKS_STATUS), this::writeFiles, LOG);
+    this.checker = scheduler.worker(Activity.CHECKS);
+    this.recorder = scheduler.worker(Activity.SERVICE_RECORD);
+    this.announcer = scheduler.worker(Activity.SERVICE_TAGS);
+    this.watcher = scheduler.worker(Activity.CHECK_PORTS);
+    this.resolver = scheduler.worker(Activity.SERVICE_NAMES);
+    long now = scheduler.nanoTime();
     this.services = services;
     this.client = client;
     this.budget = budget;
@@ -187,7 +198,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   /** Makes the checks run as soon as a port closes or opens. Call it before the first snapshot. */
   public void watchPorts() {
-    ports = new PortWatch(services);
+    ports = new PortWatch(scheduler, services);
   }
 
   @Override
@@ -230,10 +241,10 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       return;
     }
     status.start();
-    resolver.start("service-names", () -> names.refresh(address), LOG);
-    checker.startWithoutDisk("checks", this::check, LOG);
-    recorder.startWithoutDisk("service-record", this::record, LOG);
-    announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
+    resolver.start(() -> names.refresh(address), LOG);
+    checker.start(this::check, LOG);
+    recorder.start(this::record, LOG);
+    announcer.start(() -> announce(scheduler.nanoTime()), LOG);
     runner.wakeup();
     announcer.signalWithin(services.isReplicated() ? TAG_UPDATE_DELAY_NANOS : 0);
     watcher.signal();
@@ -252,7 +263,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     for (CheckTracker check : services.checkLoop().start()) {
       PortWatch watch = ports;
       if (watch != null && !watcher.isStarted() && check.spec.probe() != null) {
-        watcher.startWithoutDisk("check-ports", () -> watch.step(address), LOG);
+        watcher.start(() -> watch.step(address), LOG);
       }
       running.add(check);
       runner.start(
@@ -461,7 +472,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                     .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
                     .fix("list the affected services: serf-handler checks")));
     found.addAll(warnings.unstableChecks());
-    warningNote(services, Instant.now()).ifPresent(found::add);
+    warningNote(services, scheduler.clock().instant()).ifPresent(found::add);
     return found;
   }
 

@@ -1,6 +1,5 @@
 package io.github.serfhandler.service.replication;
 
-
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Member;
@@ -13,7 +12,9 @@ import io.github.serfhandler.memberlist.MemberPorts;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -68,9 +69,10 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    */
   private static final Duration REPEAT_TIME = Duration.ofMillis(500);
 
-  /** A sent message and the {@link System#nanoTime} of its first transmission. */
+  /** A sent message and the {@link Scheduler#nanoTime} of its first transmission. */
   private record Sent(Payload payload, Payload query, long time) {}
 
+  private final Scheduler scheduler;
   private final SerfClient client;
   private final SerfKey serfKey;
   private final GossipBudget budget;
@@ -116,30 +118,35 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    *     It runs in the background, as a task of {@link Reactions}, and must track the file
    */
   public DirectMessages(
+      Scheduler scheduler,
       SerfClient client,
       SerfKey serfKey,
       Supplier<List<byte[]>> keyring,
       GossipBudget budget,
       Logger log) {
-    this(client, serfKey, keyring, budget, log, System::nanoTime);
+    this(scheduler, client, serfKey, keyring, budget, log, scheduler::nanoTime);
   }
 
   DirectMessages(
+      Scheduler scheduler,
       SerfClient client,
       SerfKey serfKey,
       Supplier<List<byte[]>> keyring,
       GossipBudget budget,
       Logger log,
       LongSupplier failureClock) {
+    this.scheduler = scheduler;
     this.client = client;
     this.serfKey = serfKey;
-    this.keyring = new KeyringReader(keyring, log);
+    this.keyring = new KeyringReader(scheduler, keyring, log);
     this.budget = budget;
     this.log = log;
     this.ports = new MemberPorts(log);
-    this.awaitingTime = new SendQueue("direct-messages-time", System::nanoTime, log);
-    this.awaitingKey = new SendQueue("direct-messages-key", System::nanoTime, log);
-    this.tester = new SelfTester(this, client, serfKey, budget, log, failureClock);
+    this.awaitingTime =
+        new SendQueue(scheduler.worker(Activity.DIRECT_MESSAGES_TIME), scheduler::nanoTime, log);
+    this.awaitingKey =
+        new SendQueue(scheduler.worker(Activity.DIRECT_MESSAGES_KEY), scheduler::nanoTime, log);
+    this.tester = new SelfTester(scheduler, this, client, serfKey, budget, log, failureClock);
   }
 
   /**
@@ -222,7 +229,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     if (ltime < 0) {
       return;
     }
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     Payload content = Payload.of(payload);
     Sent message;
     synchronized (this) {
@@ -264,7 +271,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
     byte[] query = SerfMessage.query(NAME, payload, known);
     transmit(to, query, /* overTcp= */ false, /* isChange= */ true);
-    Sent sent = new Sent(Payload.of(payload), Payload.of(query), System.nanoTime());
+    Sent sent = new Sent(Payload.of(payload), Payload.of(query), scheduler.nanoTime());
     withTime(
         payload.length,
         /* isChange= */ true,
@@ -405,7 +412,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns the cached Lamport time if it is recent, and otherwise -1. */
   private synchronized long recentTime() {
-    return System.nanoTime() - timeRead < LAMPORT_CACHE_TIME.toNanos() ? time : -1;
+    return scheduler.nanoTime() - timeRead < LAMPORT_CACHE_TIME.toNanos() ? time : -1;
   }
 
   /**
@@ -419,7 +426,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         return time;
       }
       // Other threads use the cached time instead of waiting for a hanging agent.
-      timeRead = System.nanoTime();
+      timeRead = scheduler.nanoTime();
     }
     try {
       long read = client.stats().queryTime() - 1;

@@ -1,7 +1,9 @@
 package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger;
@@ -22,9 +24,9 @@ final class KeyringReader implements AutoCloseable {
   private static final Duration BRIEF_WAIT = Duration.ofMillis(100);
 
   private final Supplier<List<byte[]>> file;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final Logger log;
-  private final Reactions reads = new Reactions(System::nanoTime, this::invalidate);
+  private final Reactions reads;
   private final Trigger requests = new Trigger();
 
   /** The number of the latest request. */
@@ -38,7 +40,9 @@ final class KeyringReader implements AutoCloseable {
   @GuardedBy("this")
   private List<byte[]> keys = List.of();
 
-  KeyringReader(Supplier<List<byte[]>> file, Logger log) {
+  KeyringReader(Scheduler scheduler, Supplier<List<byte[]>> file, Logger log) {
+    this.worker = scheduler.worker(Activity.DIRECT_MESSAGES_KEYRING);
+    this.reads = new Reactions(scheduler::nanoTime, this::invalidate);
     this.file = file;
     this.log = log;
     reads.add("keyring", Duration.ZERO, this::readFile);
@@ -62,7 +66,7 @@ final class KeyringReader implements AutoCloseable {
   /** Returns the keys, the primary key first; none after the timeout or an interrupt. */
   synchronized List<byte[]> read(Duration timeout) {
     long request = ++requested;
-    worker.startInterruptible("direct-messages-keyring", this::step, log);
+    worker.startInterruptible(this::step, log);
     worker.signal();
     long end = System.nanoTime() + timeout.toNanos();
     try {

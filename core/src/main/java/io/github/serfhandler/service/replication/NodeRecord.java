@@ -261,7 +261,7 @@ final class NodeRecord {
    */
   NodeRecord after(JsonObject change) {
     SortedMap<String, String> all = new TreeMap<>(services());
-    Json.texts(Json.array(change, "remove")).forEach(all::remove);
+    Json.texts(Json.array(change, "remove")).forEach(all.keySet()::remove);
     NodeRecord later = read(change, all, change.required("set"));
     if (!later.hash.equals(change.required("hash").asText())) {
       throw new IllegalArgumentException(

@@ -182,11 +182,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private boolean isChanged;
 
   /** Creates an empty store. */
-  public NodeRecords() {
-    this(System::nanoTime);
-  }
-
-  NodeRecords(LongSupplier nanoTime) {
+  public NodeRecords(LongSupplier nanoTime) {
     this(nanoTime, MAX_SIZE);
   }
 
@@ -203,7 +199,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * @param isReplicated whether the daemon's settings let it exchange records
    */
   public static NodeRecords read(FileStore store, Path confDir, boolean isReplicated) {
-    NodeRecords records = new NodeRecords();
+    NodeRecords records = new NodeRecords(System::nanoTime);
     records.reader =
         new Runnable() {
           private @Nullable RecordFiles files;

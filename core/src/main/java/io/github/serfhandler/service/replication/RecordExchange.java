@@ -18,8 +18,10 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.replication.RecordResponses.IncomingRequest;
@@ -37,7 +39,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -149,6 +150,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     void heard(String node, boolean isCurrent);
   }
 
+  private final Scheduler scheduler;
   private final Sender sender;
   private final NodeRecords records;
   private final LocalRecord own;
@@ -157,9 +159,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private final RecordResponses responses;
   private final RecordSaver saver;
   private final Releases releases;
-  private final LongSupplier nanoTime;
   private final RandomGenerator random;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final Runnable listener = this::changed;
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
@@ -191,28 +192,34 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    * directory.
    */
   public RecordExchange(
-      Sender sender, Releases releases, NodeRecords records, FileStore store, Path confDir) {
+      Scheduler scheduler,
+      Sender sender,
+      Releases releases,
+      NodeRecords records,
+      FileStore store,
+      Path confDir) {
     this(
+        scheduler,
         sender,
         releases,
         records,
         new RecordFiles(store, confDir, LOG),
-        System::nanoTime,
         new SecureRandom());
   }
 
   RecordExchange(
+      Scheduler scheduler,
       Sender sender,
       Releases releases,
       NodeRecords records,
       RecordFiles files,
-      LongSupplier nanoTime,
       RandomGenerator random) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.RECORDS);
     this.sender = sender;
     this.records = records;
-    this.nanoTime = nanoTime;
     this.random = random;
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     this.releases = releases;
 
     this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
@@ -223,7 +230,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
 
     this.responses = new RecordResponses(records, sending, this::tag);
-    this.saver = new RecordSaver(this, records, own, files, now);
+    this.saver = new RecordSaver(scheduler, this, records, own, files, now);
     List.of(responses, own, records).forEach(DiskAccess::forbidUnder);
     records.onChange(listener);
     own.addListener(services -> ownUpdated());
@@ -233,7 +240,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private void ownUpdated() {
     if (hasAnnounced && catalog.nodes().size() <= MAX_INLINE_MEMBERS && working.tryLock()) {
       try {
-        long now = nanoTime.getAsLong();
+        long now = scheduler.nanoTime();
         // The worker combines the further changes of a burst.
         if (repeated.length == 0 && sender.isAvailable() && sending.waitAt(now) == 0) {
           sendChange(now);
@@ -302,7 +309,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     updateMembers(snapshot.self(), snapshot.catalog());
     records.useProductsOf(snapshot);
     saver.start();
-    worker.startWithoutDisk("records", this::work, LOG);
+    worker.start(this::work, LOG);
   }
 
   /** Updates the member list, and requests the records that are missing. */
@@ -328,7 +335,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         acceptOffer(one);
       }
     }
-    if (requests.update(node, members, legacy, nanoTime.getAsLong())) {
+    if (requests.update(node, members, legacy, scheduler.nanoTime())) {
       Reactions.pollIn(REVIEW_INTERVAL);
       worker.signal();
     } else if (!hasAnnounced && own.exists()) {
@@ -394,7 +401,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Decompresses a message. Returns an empty array if the rate limit is exceeded. */
   private byte[] text(byte[] payload) {
-    long now = nanoTime.getAsLong();
+    long now = scheduler.nanoTime();
     if (reading.waitAt(now) > 0) {
       return new byte[0];
     }
@@ -424,7 +431,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .flatMap(name -> catalog.node(name.asText()).stream())
             .map(Node::name)
             .toList();
-    boolean needsTcp = tcp.requestReceived(by, id, nanoTime.getAsLong());
+    boolean needsTcp = tcp.requestReceived(by, id, scheduler.nanoTime());
     responses.add(new IncomingRequest(node, by, id, have, needsTcp, isCurrent, others));
     if (node.equals(self) && own.addReader(by)) {
       saver.changed();
@@ -462,9 +469,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         && record.node().equals(node)
         && (request.isForOwner() || record.hash().equals(tag(node)))
         && records.put(record, request.seen(), request.isForOwner())) {
-      requests.answered(request, nanoTime.getAsLong());
+      requests.answered(request, scheduler.nanoTime());
       if (overTcp && others(answer).isEmpty()) {
-        tcp.startProbing(node, nanoTime.getAsLong());
+        tcp.startProbing(node, scheduler.nanoTime());
       }
       worker.signal();
     }
@@ -509,7 +516,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       return;
     }
     if (copy != null && copy.isFollowedBy(change)) {
-      reading.add(copy.size(), nanoTime.getAsLong());
+      reading.add(copy.size(), scheduler.nanoTime());
       records.put(copy.after(change));
     } else if (copy == null
         && change.member("record").isPresent()
@@ -519,7 +526,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       catalog.node(node).filter(records::lacksCopy).ifPresent(this::acceptOffer);
     } else {
       offered.remove(node);
-      requests.ask(node, /* hash= */ "", nanoTime.getAsLong());
+      requests.ask(node, /* hash= */ "", scheduler.nanoTime());
       worker.signal();
     }
   }
@@ -528,7 +535,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   long work() {
     working.lock();
     try {
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanoTime();
 
       long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
 

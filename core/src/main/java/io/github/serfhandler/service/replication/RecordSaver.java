@@ -1,6 +1,8 @@
 package io.github.serfhandler.service.replication;
 
 import io.github.serfhandler.files.BackgroundWriter;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.RateLimiter;
 import java.time.Duration;
@@ -29,7 +31,7 @@ final class RecordSaver {
   private final NodeRecords records;
   private final LocalRecord own;
   private final RecordFiles files;
-  private final BackgroundWriter writer = new BackgroundWriter("record-files", this::write, LOG);
+  private final BackgroundWriter writer;
 
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
@@ -43,7 +45,13 @@ final class RecordSaver {
   private long savedAt;
 
   RecordSaver(
-      RecordExchange exchange, NodeRecords records, LocalRecord own, RecordFiles files, long now) {
+      Scheduler scheduler,
+      RecordExchange exchange,
+      NodeRecords records,
+      LocalRecord own,
+      RecordFiles files,
+      long now) {
+    this.writer = new BackgroundWriter(scheduler.worker(Activity.RECORD_FILES), this::write, LOG);
     this.exchange = exchange;
     this.records = records;
     this.own = own;

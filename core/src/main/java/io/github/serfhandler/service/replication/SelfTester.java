@@ -16,8 +16,10 @@ import io.github.serfhandler.memberlist.MemberPorts;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
@@ -86,6 +88,7 @@ final class SelfTester implements AutoCloseable {
    */
   private static final int MESSAGES_PER_QUERY = 1000;
 
+  private final Scheduler scheduler;
   private final DirectMessages sender;
   private final SerfClient client;
   private final SerfKey serfKey;
@@ -93,7 +96,7 @@ final class SelfTester implements AutoCloseable {
   private final Logger log;
   private final LongSupplier failureClock;
   private final byte[] test = (new String(TEST, UTF_8) + UUID.randomUUID()).getBytes(UTF_8);
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
 
   // Confined to the worker.
   private final Backoff pause = new Backoff(FIRST_PAUSE, MAX_PAUSE);
@@ -144,12 +147,15 @@ final class SelfTester implements AutoCloseable {
   private @Nullable Long returned;
 
   SelfTester(
+      Scheduler scheduler,
       DirectMessages sender,
       SerfClient client,
       SerfKey serfKey,
       GossipBudget budget,
       Logger log,
       LongSupplier failureClock) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.DIRECT_MESSAGES);
     this.sender = sender;
     this.client = client;
     this.serfKey = serfKey;
@@ -158,7 +164,7 @@ final class SelfTester implements AutoCloseable {
     this.failureClock = failureClock;
     this.keyQuery = new ClusterQueryTimer(budget);
     this.clockQuery = new ClusterQueryTimer(budget);
-    worker.startInterruptible("direct-messages", this::work, log);
+    worker.startInterruptible(this::work, log);
   }
 
   /** Schedules the first test on a new connection to the Serf agent. */
@@ -176,12 +182,12 @@ final class SelfTester implements AutoCloseable {
 
   private synchronized boolean isTestDue() {
     return due == null
-        && (returned == null || System.nanoTime() - returned > TEST_INTERVAL.toNanos());
+        && (returned == null || scheduler.nanoTime() - returned > TEST_INTERVAL.toNanos());
   }
 
   void testSoon() {
     synchronized (this) {
-      due = System.nanoTime();
+      due = scheduler.nanoTime();
     }
     worker.signal();
   }
@@ -234,7 +240,7 @@ final class SelfTester implements AutoCloseable {
     }
     if (Arrays.equals(payload, test)) {
       synchronized (this) {
-        returned = System.nanoTime();
+        returned = scheduler.nanoTime();
         notifyAll();
       }
       if (failures.get() > 0) {
@@ -250,7 +256,7 @@ final class SelfTester implements AutoCloseable {
       if (due == null) {
         return WorkerThread.NEVER;
       }
-      long left = due - System.nanoTime();
+      long left = due - scheduler.nanoTime();
       if (left > 0) {
         return left;
       }
@@ -263,7 +269,7 @@ final class SelfTester implements AutoCloseable {
     }
     synchronized (this) {
       if (!next.isZero() && due == null) {
-        due = System.nanoTime() + next.toNanos();
+        due = scheduler.nanoTime() + next.toNanos();
       }
     }
     return 0;
@@ -290,7 +296,7 @@ final class SelfTester implements AutoCloseable {
       sender.setEnabled(true);
       return Duration.ZERO;
     }
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (outcome == Outcome.WAITING_FOR_KEY) {
       return Duration.ofNanos(Math.max(1, keyQuery.dueIn(now)));
     }
@@ -393,7 +399,7 @@ final class SelfTester implements AutoCloseable {
     }
     Duration delay =
         QUERY_DELAY_PER_MEMBER.multipliedBy(sender.awaitingKey.hasChange() ? 0 : members);
-    if (!keyQuery.tryStart(System.nanoTime(), delay)) {
+    if (!keyQuery.tryStart(scheduler.nanoTime(), delay)) {
       return false;
     }
     // Use a separate client: this may take seconds, and tag updates share the caller's connection.
@@ -413,7 +419,8 @@ final class SelfTester implements AutoCloseable {
   private boolean advanceClocksIfDue(AgentStats agent, long members) {
     // An agent that has passed the test is only slow, and a query would add to its load.
     if (hasPassed
-        || !clockQuery.tryStart(System.nanoTime(), QUERY_DELAY_PER_MEMBER.multipliedBy(members))) {
+        || !clockQuery.tryStart(
+            scheduler.nanoTime(), QUERY_DELAY_PER_MEMBER.multipliedBy(members))) {
       return false;
     }
     advanceClocks(agent.agentName());

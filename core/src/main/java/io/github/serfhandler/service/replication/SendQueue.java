@@ -31,7 +31,7 @@ final class SendQueue implements AutoCloseable {
 
   private record Entry(BooleanSupplier attempt, int bytes, long number, long time) {}
 
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final LongSupplier nanoTime;
   private final Logger log;
 
@@ -56,10 +56,11 @@ final class SendQueue implements AutoCloseable {
   @GuardedBy("this")
   private boolean hasOverflowed;
 
-  SendQueue(String task, LongSupplier nanoTime, Logger log) {
+  SendQueue(WorkerThread worker, LongSupplier nanoTime, Logger log) {
+    this.worker = worker;
     this.nanoTime = nanoTime;
     this.log = log;
-    worker.startInterruptible(task, this::sendNext, log);
+    worker.startInterruptible(this::sendNext, log);
   }
 
   /**

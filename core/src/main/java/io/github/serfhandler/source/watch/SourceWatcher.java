@@ -16,6 +16,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
 import io.github.serfhandler.rollout.RolloutQueue;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
@@ -43,7 +44,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +96,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private static final Duration STEP_DELAY = Duration.ofSeconds(1);
   private static final String FOLLOWING = "following";
 
+  private final Scheduler scheduler;
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
   private final Replica replica;
@@ -107,7 +108,6 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** The watchers of lower-priority sources, whose values apply once this source loses a key. */
   private final List<SourceWatcher> fallbacks = new CopyOnWriteArrayList<>();
 
-  private final LongSupplier nanoTime;
   private final SourceLog log;
   private final CheckoutProblem checkout;
 
@@ -161,6 +161,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    *     sources have
    */
   SourceWatcher(
+      Scheduler scheduler,
       ConfigSource source,
       SourceSnapshot snapshot,
       Replica replica,
@@ -168,8 +169,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       WorkerThread worker,
       Sources.PublishSettings settings,
       List<SourceWatcher> preferred,
-      LongSupplier nanoTime,
       Logger log) {
+    this.scheduler = scheduler;
     this.source = source;
     this.snapshot = snapshot;
     this.replica = replica;
@@ -177,12 +178,11 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     this.worker = worker;
     this.settings = settings;
     this.preferred = List.copyOf(preferred);
-    this.nanoTime = nanoTime;
     this.log = new SourceLog(source.name(), log);
-    this.checkout = new CheckoutProblem(source.name(), this.log, System::currentTimeMillis);
+    this.checkout = new CheckoutProblem(source.name(), this.log, scheduler.clock()::millis);
     this.comparison = new SourceComparison(source, snapshot, replica, broadcaster, settings);
     this.guard = new DeletionGuard(settings.deletes(), snapshot, this.log);
-    this.rechecks = new Rechecks(nanoTime);
+    this.rechecks = new Rechecks(scheduler::nanoTime);
     snapshot.keys().forEach(key -> replica.keep(key.product()));
     snapshot.retained().forEach(key -> replica.keep(key.product()));
     preferred.forEach(first -> first.fallbacks.add(this));
@@ -193,7 +193,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     Backoff retries = new Backoff(Duration.ofMillis(400), MAX_RETRY_PAUSE);
     try {
       while (closing.getCount() > 0) {
-        long begin = System.nanoTime();
+        long begin = scheduler.nanoTime();
         Duration pause;
         try {
           pause = listAndWatch();
@@ -202,7 +202,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
           if (closing.getCount() > 0) {
             failed(e);
           }
-          if (System.nanoTime() - begin > MAX_RETRY_PAUSE.toNanos()) {
+          if (scheduler.nanoTime() - begin > MAX_RETRY_PAUSE.toNanos()) {
             retries.reset();
           }
           pause = retries.nextWithJitter();
@@ -227,7 +227,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    */
   Duration listAndWatch() throws SourceException, InterruptedException {
     useClassLoaderOfSource();
-    long begin = nanoTime.getAsLong();
+    long begin = scheduler.nanoTime();
     if (!isFollowing()) {
       // Keys that were waiting for the source to recover are compared right after the listing.
       rechecks.makeAllDue();
@@ -236,15 +236,15 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     SourceListing listing = source.list(feed);
     end(listing, feed);
     requestStep();
-    long end = nanoTime.getAsLong();
+    long end = scheduler.nanoTime();
     isWatching = true;
     try {
       source.watch(listing, changes());
     } finally {
-      lastSuccess = System.currentTimeMillis();
+      lastSuccess = scheduler.clock().millis();
       isWatching = false;
     }
-    long watched = nanoTime.getAsLong() - end;
+    long watched = scheduler.nanoTime() - end;
     // A single listing may only have waited, for other nodes or for git.
     Duration rest = Duration.ofNanos(Math.min(lastListing, end - begin) * LISTING_SHARE - watched);
     lastListing = end - begin;
@@ -737,7 +737,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return new SourceStatus(
         source.name(),
         state,
-        isWatching ? System.currentTimeMillis() : lastSuccess,
+        isWatching ? scheduler.clock().millis() : lastSuccess,
         log.leftOut(),
         snapshot.size(),
         snapshot.revision(),

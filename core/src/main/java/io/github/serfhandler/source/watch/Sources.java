@@ -13,7 +13,10 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.RolloutQueue;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.Checkout;
@@ -64,13 +67,14 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   public record PublishSettings(
       DeletePolicy deletes, Optional<SigningKey> key, Optional<RolloutQueue> rollouts) {}
 
+  private final Scheduler scheduler;
   private final PublishSettings settings;
   private final Replica replica;
   private final StateFile statusFile;
   private final Logger log;
   private final List<SourceWatcher> watchers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final Set<String> seenProducts = new HashSet<>();
 
   /**
@@ -80,7 +84,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   private final Tracked<Set<String>> products = new Tracked<>(Set.of());
   private boolean started;
-  private long nextStatus = System.nanoTime();
+  private long nextStatus;
 
   /**
    * Creates the watchers for the sources without starting them.
@@ -91,6 +95,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
    * @param confDir the configuration directory
    */
   public Sources(
+      Scheduler scheduler,
       Map<String, ConfigSource> sources,
       PublishSettings settings,
       Replica replica,
@@ -98,6 +103,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       FileStore store,
       Path confDir,
       Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.PUBLISH);
+    this.nextStatus = scheduler.nanoTime();
     this.settings = settings;
     this.replica = replica;
     this.log = log;
@@ -110,19 +118,10 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       snapshot.load().ifPresent(problem -> log.log(Level.WARNING, problem));
       SourceWatcher watcher =
           new SourceWatcher(
-              source,
-              snapshot,
-              replica,
-              broadcaster,
-              worker,
-              settings,
-              watchers,
-              System::nanoTime,
-              log);
+              scheduler, source, snapshot, replica, broadcaster, worker, settings, watchers, log);
       watchers.add(watcher);
       replica.addListener(watcher);
-      Thread thread = new Thread(null, watcher::run, "source-" + entry.getKey(), 1024 * 1024);
-      thread.setDaemon(true);
+      Thread thread = DaemonThreads.create("source-" + entry.getKey(), watcher::run, 1024 * 1024);
       threads.add(thread);
     }
   }
@@ -133,7 +132,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     worker.signalWithin(STATUS_INTERVAL_NANOS);
     if (!started) {
       started = true;
-      worker.start("publish", this::publish, log);
+      worker.start(this::publish, log);
       settings.rollouts().ifPresent(queue -> queue.start(log));
       threads.forEach(Thread::start);
     }
@@ -145,11 +144,11 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     for (SourceWatcher watcher : watchers) {
       wait = watcher.recheck(wait);
     }
-    long untilStatus = nextStatus - System.nanoTime();
+    long untilStatus = nextStatus - scheduler.nanoTime();
     if (untilStatus > 0) {
       return Math.min(wait, untilStatus);
     }
-    nextStatus = System.nanoTime() + STATUS_INTERVAL_NANOS;
+    nextStatus = scheduler.nanoTime() + STATUS_INTERVAL_NANOS;
     writeFiles();
     return statusFile.isWritten() ? wait : Math.min(wait, STATUS_INTERVAL_NANOS);
   }

@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.cluster.ObservedTask;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.testing.Sites;
 import java.net.InetSocketAddress;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,7 +25,7 @@ class ReachabilityMonitorTest {
   private final AtomicLong now = new AtomicLong();
   private final AtomicInteger refreshes = new AtomicInteger();
   private final ReachabilityMonitor monitor =
-      new ReachabilityMonitor(now::get, System.getLogger("test"));
+      new ReachabilityMonitor(new Scheduler(Clock.systemUTC(), now::get), System.getLogger("test"));
 
   @AfterEach
   void close() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
+import io.github.serfhandler.config.PublishedConfig;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
 import io.github.serfhandler.haproxy.HaproxySettings;
@@ -54,7 +55,8 @@ class ServiceDependenciesTest {
   void aTemplateUsesWhatItAsksForByName() throws IOException {
     Renderer template =
         new TemplateRenderer(
-            Files.writeString(folder.resolve("t.peb"), "{{ instances('shop/db') | length }}"));
+            Files.writeString(folder.resolve("t.peb"), "{{ instances('shop/db') | length }}"),
+            PublishedConfig.none());
     template.render(SNAPSHOT, new Utf8Buffer());
     assertThat(with(Optional.empty(), template)).containsOnlyKeys("shop/db");
     assertThat(with(Optional.empty(), new EnvRenderer())).isEmpty();

@@ -31,6 +31,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -78,12 +79,11 @@ class ClusterMonitorTest {
   private final ProblemList problems = new ProblemList(clock);
   private final ClusterMonitor watch =
       new ClusterMonitor(
+          new Scheduler(clock, nanos::get),
           () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
           Budgets.unlimited(),
           problems,
           "1.0",
-          clock,
-          nanos::get,
           log);
 
   /** The number of upcoming queries that web3 misses. */

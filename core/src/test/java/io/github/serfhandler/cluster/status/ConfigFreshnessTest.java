@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.schedule.Scheduler;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -25,7 +26,8 @@ class ConfigFreshnessTest {
     AtomicLong now = new AtomicLong();
     ConfigFreshness keys =
         new ConfigFreshness(
-            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL), now::get);
+            new Scheduler(Clock.systemUTC(), now::get),
+            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL));
     assertThat(keys.read(Set.of("shop"))).isEmpty();
     now.addAndGet(Duration.ofSeconds(8).toNanos());
     assertThat(keys.read(Set.of("shop"))).containsOnlyKeys("shop");

@@ -11,12 +11,14 @@ import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,10 +43,10 @@ class ReasonQueriesTest {
     try (FakeAgent agent = FakeAgent.start().members(FakeMember.named("test2"));
         ReasonQueries queries =
             new ReasonQueries(
+                new Scheduler(Clock.systemUTC(), now::get),
                 () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
                 Budgets.unlimited(),
-                new RecordingLog(),
-                now::get)) {
+                new RecordingLog())) {
       queries.onChange(changes::release);
       agent.on(
           "query",
@@ -97,10 +99,10 @@ class ReasonQueriesTest {
     try (FakeAgent agent = FakeAgent.start().members(FakeMember.named("test2"));
         ReasonQueries queries =
             new ReasonQueries(
+                new Scheduler(Clock.systemUTC(), now::get),
                 () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
                 budget,
-                new RecordingLog(),
-                now::get)) {
+                new RecordingLog())) {
       queries.onChange(changes::release);
       agent.on(
           "query",

@@ -36,7 +36,7 @@ class PublisherIT {
   /** Creates an update whose event payload has the given length. */
   private static Update ofSize(int bytes) {
     Update update = Update.of(new Key("p", "k"), 1, JsonObject.builder().put("a", "").build());
-    int more = bytes - ConfigMessage.of(update).length;
+    int more = bytes - ConfigMessage.of(update, true, false).length;
     JsonObject content = JsonObject.builder().put("a", "x".repeat(more)).build();
     return Update.of(new Key("p", "k"), 1, content);
   }

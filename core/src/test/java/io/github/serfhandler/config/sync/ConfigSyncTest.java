@@ -24,6 +24,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -82,6 +83,7 @@ class ConfigSyncTest {
             Duration.ofMinutes(1), Publisher.Limits.DEFAULT, Optional.empty(), Optional.empty());
     sync =
         new ConfigSync(
+            new Scheduler(Clock.systemUTC(), now::get),
             settings,
             replica,
             new ConfigIndex(replica.store(), Clock.systemUTC()),
@@ -92,7 +94,6 @@ class ConfigSyncTest {
             () -> false,
             files,
             confDir,
-            now::get,
             log);
     subscribe("shop");
   }

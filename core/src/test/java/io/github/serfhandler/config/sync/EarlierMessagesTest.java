@@ -16,6 +16,7 @@ import io.github.serfhandler.config.legacy.LegacyStatusFormat;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.ShopNode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -146,7 +147,8 @@ class EarlierMessagesTest {
         file.startsWith("first") ? LegacyPeerFormat.cipher(SECRET) : new MessageCipher(SECRET);
     int requests = 0;
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (PeerServer server = new PeerServer(any, SECRET, peer.replica, peer.index, peer.log)) {
+    try (PeerServer server =
+        new PeerServer(Scheduler.SYSTEM, any, SECRET, peer.replica, peer.index, peer.log)) {
       peer.replica.share(Set.of("shop"));
       URI port = URI.create("http://" + PeerClient.text(server.address()) + PeerClient.PATH);
       for (int i = 0; i < lines.size(); i++) {

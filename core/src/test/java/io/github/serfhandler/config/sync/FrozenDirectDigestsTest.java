@@ -19,6 +19,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.FrozenPeer;
@@ -61,6 +62,7 @@ class FrozenDirectDigestsTest {
             SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
         ConfigSync sync =
             new ConfigSync(
+                Scheduler.SYSTEM,
                 new SyncSettings(
                     Duration.ofMinutes(1),
                     Publisher.Limits.DEFAULT,
@@ -75,7 +77,6 @@ class FrozenDirectDigestsTest {
                 () -> false,
                 files,
                 confDir,
-                System::nanoTime,
                 System.getLogger("test"))) {
       ProductSubscription shop = ProductSubscription.of(List.of("shop"), List.of());
       Catalog catalog = Catalog.of(members);

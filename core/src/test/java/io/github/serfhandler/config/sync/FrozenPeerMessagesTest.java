@@ -14,6 +14,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.io.IOException;
@@ -110,7 +111,8 @@ class FrozenPeerMessagesTest {
 
   private void assertSameResponse(PeerNode node, Captured captured) throws IOException {
     node.replica.share(Set.of("shop"));
-    try (PeerServer server = new PeerServer(ANY_PORT, SECRET, node.replica, node.index, node.log);
+    try (PeerServer server =
+            new PeerServer(Scheduler.SYSTEM, ANY_PORT, SECRET, node.replica, node.index, node.log);
         Socket socket = new Socket(server.address().getAddress(), server.address().getPort())) {
       socket.setSoTimeout(30_000);
       socket.getOutputStream().write(captured.http().bytes());

@@ -11,6 +11,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,14 +69,20 @@ final class PeerNode {
 
   PeerServer serve() {
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    PeerServer server = new PeerServer(any, SECRET, replica, index, log);
+    PeerServer server = new PeerServer(Scheduler.SYSTEM, any, SECRET, replica, index, log);
     replica.share(Set.of("shop"));
     return server;
   }
 
   PeerFetcher fetcher(PeerServer... servers) {
     PeerFetcher fetcher =
-        new PeerFetcher(replica, index, new PeerClient(SECRET), (product, problem) -> {}, log);
+        new PeerFetcher(
+            Scheduler.SYSTEM,
+            replica,
+            index,
+            new PeerClient(SECRET),
+            (product, problem) -> {},
+            log);
     List<Member> members = new ArrayList<>();
     for (PeerServer server : servers) {
       members.add(member("node" + members.size(), "" + server.address().getPort()));

@@ -10,6 +10,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -160,7 +161,9 @@ class PeerServerTest {
     assertThatThrownBy(() -> client.keys(address, "other", ""))
         .hasMessageEndingWith("it does not have this product");
     assertThatThrownBy(
-            () -> new PeerServer(address, PeerNode.SECRET, node.replica, node.index, node.log))
+            () ->
+                new PeerServer(
+                    Scheduler.SYSTEM, address, PeerNode.SECRET, node.replica, node.index, node.log))
         .isInstanceOf(PeerException.class)
         .hasMessageContaining("cannot open the peer port 127.0.0.1:" + address.getPort())
         .hasMessageEndingWith("set peer.listen to an address of this machine and a free port");

@@ -9,6 +9,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -57,7 +58,14 @@ class ChangeCommandsIT {
     return new Commands(
         changes,
         ManagedFiles.start(
-            List.of(), changes.followUps(), KeyWatchers.NONE, () -> created, store, folder, log));
+            Scheduler.SYSTEM,
+            List.of(),
+            changes.followUps(),
+            KeyWatchers.NONE,
+            () -> created,
+            store,
+            folder,
+            log));
   }
 
   @Test

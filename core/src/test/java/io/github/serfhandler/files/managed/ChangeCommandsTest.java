@@ -24,6 +24,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.TextRenderer;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -99,12 +100,12 @@ class ChangeCommandsTest {
           new FileGroup.Context(
               store,
               folder.resolve(".serf-handler"),
-              () -> now,
+              new Scheduler(Clock.systemUTC(), () -> now),
               runner,
               log::log,
               false,
               FileGroup.Context.twoBuffers(),
-              new FileGroups());
+              new FileGroups(Scheduler.SYSTEM));
       changes = new ChangeCommands(List.of(rules), store, folder, log);
       files =
           new ManagedFiles(List.of(), changes.followUps(), KeyWatchers.NONE, context, folder, log);

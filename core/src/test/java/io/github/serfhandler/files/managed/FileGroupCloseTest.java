@@ -8,6 +8,8 @@ import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.TextRenderer;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
@@ -32,12 +34,12 @@ class FileGroupCloseTest {
             .check(TextRenderer.program("judge", "{}"))
             .reload(TextRenderer.program("control", "reload"))
             .build();
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
     FileGroup.Context context =
         new FileGroup.Context(
             new FileStore(Clock.systemUTC(), notice -> {}),
             folder.resolve(".serf-handler"),
-            System::nanoTime,
+            Scheduler.SYSTEM,
             new ProgramRunner() {
               @Override
               public ProgramResult run(Program program, byte[] input) {
@@ -48,10 +50,10 @@ class FileGroupCloseTest {
             log::log,
             false,
             FileGroup.Context.twoBuffers(),
-            new FileGroups());
+            new FileGroups(Scheduler.SYSTEM));
     FileGroup group = new FileGroup(List.of(spec), null, context, worker);
     group.offer(TextRenderer.snapshot("one"));
-    worker.start("files", group::step, log);
+    worker.start(group::step, log);
     worker.join(Duration.ofSeconds(60));
     assertThat(file).hasContent("one");
     assertThat(log.visibleLines()).containsExactly("INFO updated a.cfg");

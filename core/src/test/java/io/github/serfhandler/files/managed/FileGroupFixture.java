@@ -7,13 +7,15 @@ import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.TextRenderer;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +50,7 @@ final class FileGroupFixture {
    */
   ProgramRunner.Meanwhile meanwhile = () -> {};
 
-  final FileGroups groups = new FileGroups();
+  final FileGroups groups = new FileGroups(Scheduler.SYSTEM);
   final FileGroup group;
   private @Nullable Snapshot last;
 
@@ -57,7 +59,7 @@ final class FileGroupFixture {
         new FileGroup.Context(
             new FileStore(clock, notice -> {}),
             folder.resolve(".serf-handler"),
-            () -> now,
+            new Scheduler(Clock.systemUTC(), () -> now),
             new ProgramRunner() {
               @Override
               public ProgramResult run(Program program, byte[] input) {
@@ -83,7 +85,8 @@ final class FileGroupFixture {
             false,
             FileGroup.Context.twoBuffers(),
             groups);
-    this.group = new FileGroup(List.of(files), null, context, new WorkerThread());
+    this.group =
+        new FileGroup(List.of(files), null, context, Scheduler.SYSTEM.worker(Activity.FILES));
   }
 
   static ProgramResult exited(int status) {

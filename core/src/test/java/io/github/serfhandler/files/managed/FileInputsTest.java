@@ -48,11 +48,12 @@ class FileInputsTest {
     Files.writeString(value, "{\"_version\":1,\"a\":1}");
     List<FileSpec> specs =
         List.of(
-            FileSpec.of(folder.resolve("a"), new TemplateRenderer(template))
+            FileSpec.of(folder.resolve("a"), new TemplateRenderer(template, PublishedConfig.none()))
                 .waits(DebounceDelay.DEFAULT)
                 .build(),
             FileSpec.of(folder.resolve("b"), config).waits(DebounceDelay.DEFAULT).build());
-    try (ManagedFiles files = ManagedFiles.start(specs, store, folder, System.getLogger("test"))) {
+    try (ManagedFiles files =
+        FilesWithoutRules.start(specs, store, folder, System.getLogger("test"))) {
       files.offer(Snapshot.of(View.EMPTY));
       expect("a", "one");
       expect("b", "a=1");
@@ -81,7 +82,7 @@ class FileInputsTest {
   @Test
   void wakesTheReadersOfRequestedNamesOnlyForANewName() throws IOException {
     Path template = Files.writeString(folder.resolve("a.peb"), "text");
-    TemplateRenderer renderer = new TemplateRenderer(template);
+    TemplateRenderer renderer = new TemplateRenderer(template, PublishedConfig.none());
     List<Set<String>> seen = new ArrayList<>();
     Reactions tasks = new Reactions(() -> 0, () -> {});
     tasks.add("names", Duration.ZERO, () -> seen.add(renderer.requested()));

@@ -35,7 +35,7 @@ class ManagedFilesIT {
   }
 
   private ManagedFiles start(FileSpec... files) {
-    return ManagedFiles.start(List.of(files), store, folder, log);
+    return FilesWithoutRules.start(List.of(files), store, folder, log);
   }
 
   /** Creates a program from shell lines. {@code $0} is the test's directory. */

@@ -198,7 +198,7 @@ class ManagedFilesTest {
     Files.writeString(status, "old");
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     System.Logger log = System.getLogger("test");
-    ManagedFiles.start(List.of(), store, folder, log).close();
+    FilesWithoutRules.start(List.of(), store, folder, log).close();
     assertThat(status).doesNotExist();
   }
 

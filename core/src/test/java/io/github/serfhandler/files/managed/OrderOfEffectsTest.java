@@ -21,12 +21,14 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -117,12 +119,12 @@ class OrderOfEffectsTest {
           new FileGroup.Context(
               store,
               folder.resolve(".serf-handler"),
-              () -> now,
+              new Scheduler(Clock.systemUTC(), () -> now),
               new Runner(),
               log::log,
               false,
               FileGroup.Context.twoBuffers(),
-              new FileGroups());
+              new FileGroups(Scheduler.SYSTEM));
       changes =
           new ChangeCommands(
               List.of(rule("p/a", "restart"), rule("p/*", "reload"), rule("*/b", "restart")),

@@ -55,7 +55,7 @@ class SlowFileTest {
     Slow hanging = new Slow(() -> waitFor(answers));
     List<FileSpec> files =
         List.of(file("a", hanging), file("b", new Slow(() -> {})), file("c", hanging));
-    try (ManagedFiles managed = ManagedFiles.start(files, store, folder, log)) {
+    try (ManagedFiles managed = FilesWithoutRules.start(files, store, folder, log)) {
       for (String text : List.of("one", "two", "three")) {
         managed.offer(TextRenderer.snapshot(text));
         await().until(() -> Files.readString(folder.resolve("b")).equals(text));
@@ -110,7 +110,7 @@ class SlowFileTest {
           }
         };
     try (ManagedFiles managed =
-        ManagedFiles.start(List.of(file("a", renderer)), store, folder, log)) {
+        FilesWithoutRules.start(List.of(file("a", renderer)), store, folder, log)) {
       managed.offer(TextRenderer.snapshot("one"));
       await()
           .until(() -> Files.exists(folder.resolve("a")) && managed.progress("shop/db").isDone());
@@ -138,7 +138,7 @@ class SlowFileTest {
   @Test
   void writesQuickFilesBeforeAnythingElseSeesTheSnapshot() {
     List<FileSpec> files = List.of(file("a", new Slow(() -> {})), file("b", new Slow(() -> {})));
-    try (ManagedFiles managed = ManagedFiles.start(files, store, folder, log)) {
+    try (ManagedFiles managed = FilesWithoutRules.start(files, store, folder, log)) {
       // The first snapshot is slow because classes are loaded.
       managed.offer(TextRenderer.snapshot("first"));
       await().until(() -> managed.progress().isDone());
@@ -162,7 +162,7 @@ class SlowFileTest {
               }
             });
     try (ManagedFiles managed =
-        ManagedFiles.start(List.of(file("a", endless)), store, folder, log)) {
+        FilesWithoutRules.start(List.of(file("a", endless)), store, folder, log)) {
       managed.offer(TextRenderer.snapshot("one"));
       await().until(() -> begun.getCount() == 0);
     }

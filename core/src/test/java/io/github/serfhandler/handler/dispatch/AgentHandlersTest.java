@@ -45,6 +45,7 @@ import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.OpenConnections;
 import io.github.serfhandler.testing.RecordingLog;
@@ -86,7 +87,8 @@ class AgentHandlersTest {
 
   private final RecordingLog log = new RecordingLog();
   private final AgentConnection agent =
-      new AgentConnection(SerfClient.open(SerfClientOptions.builder().build()), log);
+      new AgentConnection(
+          Scheduler.SYSTEM, SerfClient.open(SerfClientOptions.builder().build()), log);
   private final EventCounters counters = agent.counters();
   private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
   private final RecordingHandler web = new RecordingHandler("web");
@@ -109,7 +111,8 @@ class AgentHandlersTest {
   }
 
   private AgentHandlers queues(SerfHandlerProxy proxy, HandlerLimits limits) {
-    return new AgentHandlers(agent, proxy, limits, DaemonFixture.replica(conf), conf, FILES, log);
+    return new AgentHandlers(
+        Scheduler.SYSTEM, agent, proxy, limits, DaemonFixture.replica(conf), conf, FILES, log);
   }
 
   /** Replaces the queues as a restart would, and registers the given handlers for all roles. */
@@ -245,7 +248,8 @@ class AgentHandlersTest {
     for (Member member : List.of(member("self", "role=web"), member("gone"), member("stays"))) {
       members.put(member.name(), member);
     }
-    new MembersFile(FILES, conf, log).write(Map.of("web", members, script.name(), members), true);
+    new MembersFile(Scheduler.SYSTEM, FILES, conf, log)
+        .write(Map.of("web", members, script.name(), members), true);
     SerfHandlerProxy proxy = new SerfHandlerProxy().register("web", java).register("web", script);
     try (AgentHandlers next = queues(proxy, settings(EVER, 4))) {
       queues.close();

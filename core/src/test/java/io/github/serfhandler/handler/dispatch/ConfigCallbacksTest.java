@@ -31,6 +31,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -60,7 +61,8 @@ class ConfigCallbacksTest {
 
   private final RecordingLog log = new RecordingLog();
   private final AgentConnection agent =
-      new AgentConnection(SerfClient.open(SerfClientOptions.builder().build()), log);
+      new AgentConnection(
+          Scheduler.SYSTEM, SerfClient.open(SerfClientOptions.builder().build()), log);
   private final BlockingQueue<String> calls = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> responses = new LinkedBlockingQueue<>();
   private final Set<Long> failing = ConcurrentHashMap.newKeySet();
@@ -100,7 +102,7 @@ class ConfigCallbacksTest {
     replica = DaemonFixture.replica(conf);
     HandlerLimits limits = new HandlerLimits(timeout, EVER, 4, Duration.ZERO, Duration.ZERO);
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    handlers = new AgentHandlers(agent, proxy, limits, replica, conf, files, log);
+    handlers = new AgentHandlers(Scheduler.SYSTEM, agent, proxy, limits, replica, conf, files, log);
     pass("");
   }
 

@@ -18,6 +18,7 @@ import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.JsonRenderer;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ final class DaemonFixture implements AutoCloseable {
                 .address(agent)
                 .commandTimeout(Duration.ofSeconds(10))
                 .build());
-    this.connection = new AgentConnection(client, log);
+    this.connection = new AgentConnection(Scheduler.SYSTEM, client, log);
     this.conf = conf;
     this.settings = settings;
     this.proxy = proxy;
@@ -73,7 +74,8 @@ final class DaemonFixture implements AutoCloseable {
     Clock clock = Clock.systemUTC();
     FileStore store = new FileStore(clock, warning -> {});
     AgentHandlers handlers =
-        new AgentHandlers(connection, proxy, settings, replica(conf), conf, store, log);
+        new AgentHandlers(
+            Scheduler.SYSTEM, connection, proxy, settings, replica(conf), conf, store, log);
     problems = handlers::problems;
     this.handlers = handlers;
     Discovery discovery =

@@ -12,6 +12,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.SocketClient;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -54,7 +55,7 @@ class AnonymousAccessPolicyTest {
   private final Registries registries = new Registries();
 
   @TempDir private Path folder;
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
 
   private static LocalService service(String id, int port) {
     String body =
@@ -72,7 +73,7 @@ class AnonymousAccessPolicyTest {
     services.registrar().register(service("old", 81), Owner.ANYBODY);
 
     // Ownership also survives a restart.
-    LocalServices next = new LocalServices(Clock.systemUTC());
+    LocalServices next = new LocalServices(Scheduler.SYSTEM);
     registries.open(next, store, folder);
     for (LocalServices known : List.of(services, next)) {
       for (Owner stranger : List.of(OTHER, Owner.ANYBODY)) {
@@ -114,9 +115,16 @@ class AnonymousAccessPolicyTest {
   void requestsOverTcpCannotChangeIt() throws Exception {
     Path socket = folder.resolve("api.sock");
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    HttpServer.Options options = new HttpServer.Options(anyPort, Optional.empty(), 999);
+    HttpServer.Options options =
+        new HttpServer.Options(
+            anyPort,
+            Optional.empty(),
+            999,
+            HttpServer.MAX_CONNECTIONS,
+            HttpServer.TIMEOUT,
+            Optional.empty());
     try (HttpServer server = new HttpServer(options, new RecordingLog());
-        RegistrationApi api = new RegistrationApi(services, () -> SNAPSHOT)) {
+        RegistrationApi api = new RegistrationApi(Scheduler.SYSTEM, services, () -> SNAPSHOT)) {
       api.addTo(server.socket(socket, List.of()));
       server.start();
       server.openSocket();

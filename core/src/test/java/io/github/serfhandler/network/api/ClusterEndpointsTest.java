@@ -15,6 +15,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -56,12 +57,20 @@ class ClusterEndpointsTest {
     Snapshot snapshot = new Snapshot("test1", catalog, catalog.view(shop), Map.of());
     api =
         new ClusterEndpoints(
+            Scheduler.SYSTEM,
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             () -> snapshot);
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         new HttpServer(
-            new HttpServer.Options(anyPort, Optional.of("secret"), 1000), new RecordingLog());
+            new HttpServer.Options(
+                anyPort,
+                Optional.of("secret"),
+                1000,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     api.addTo(server);
     server.start();
   }
@@ -172,7 +181,12 @@ class ClusterEndpointsTest {
     server =
         new HttpServer(
             new HttpServer.Options(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.empty(), 100),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                Optional.empty(),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
             new RecordingLog());
     api.addTo(server);
     server.start();

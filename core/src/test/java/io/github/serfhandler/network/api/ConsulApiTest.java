@@ -45,6 +45,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
@@ -142,13 +143,13 @@ class ConsulApiTest {
             log);
     reasons =
         new ReasonQueries(
+            Scheduler.SYSTEM,
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             Budgets.unlimited(),
-            log,
-            System::nanoTime);
+            log);
     ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
-    metadata = new MetadataWatcher(index.share(), log);
-    api = new ConsulApi(joined, index, showsKeys, reasons, log);
+    metadata = new MetadataWatcher(Scheduler.SYSTEM, index.share(), log);
+    api = new ConsulApi(Scheduler.SYSTEM, joined, index, showsKeys, reasons, log);
     metadata.addListener(this::show);
     api.addTo(server);
     server.start();
@@ -648,10 +649,17 @@ class ConsulApiTest {
   void monitoringIgnoresARetentionForARestartOfSerf() throws Exception {
     Snapshot before = snapshot(TEST1, TEST2);
     MassLossGuard guard = new MassLossGuard(GuardSettings.DEFAULT, GuardState.EMPTY);
-    View unused = guard.pass(before.catalog(), before.subscription(), Instant.EPOCH);
+    View unused =
+        guard.pass(
+            before.catalog(),
+            before.subscription(),
+            MassLossGuard.Own.UNKNOWN,
+            false,
+            Instant.EPOCH);
     Catalog left =
         Catalog.of(List.of(member("test1", "10.0.0.1", LEFT, "svc=shop/db:5432"), TEST2));
-    View view = guard.pass(left, before.subscription(), Instant.EPOCH);
+    View view =
+        guard.pass(left, before.subscription(), MassLossGuard.Own.UNKNOWN, false, Instant.EPOCH);
     show(before);
 
     assertThat(view.retained()).isNotEmpty();
@@ -687,7 +695,14 @@ class ConsulApiTest {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         new HttpServer(
-            new HttpServer.Options(anyPort, Optional.of("secret"), 100), new RecordingLog());
+            new HttpServer.Options(
+                anyPort,
+                Optional.of("secret"),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     api.addTo(server);
     server.start();
     for (String path : List.of("status/leader", "status/peers", "catalog/datacenters")) {

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,9 +26,10 @@ class HostNamesTest {
   private static final Owner ROOT = new Owner(true, "root");
 
   private final CompletableFuture<Boolean> isBack = new CompletableFuture<>();
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private final HostNames names =
       new HostNames(
+          Scheduler.SYSTEM,
           services,
           () -> null,
           new AnonymousAccessPolicy(services, () -> null, new NodeAddresses()),

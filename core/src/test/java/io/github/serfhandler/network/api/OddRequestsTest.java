@@ -23,6 +23,7 @@ import io.github.serfhandler.config.metadata.MetadataWatcher;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -159,15 +160,24 @@ class OddRequestsTest {
 
   private InetSocketAddress start() throws IOException, InterruptedException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    HttpServer server = new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 100), log);
+    HttpServer server =
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                Optional.empty(),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            log);
     ReasonQueries reasons =
         new ReasonQueries(
+            Scheduler.SYSTEM,
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             Budgets.unlimited(),
-            log,
-            System::nanoTime);
+            log);
     ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
-    ConsulApi api = new ConsulApi(false, index, true, reasons, log);
+    ConsulApi api = new ConsulApi(Scheduler.SYSTEM, false, index, true, reasons, log);
     open.addAll(List.of(api, server, reasons));
     api.addTo(server);
     server.start();

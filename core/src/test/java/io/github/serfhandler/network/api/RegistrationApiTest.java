@@ -15,6 +15,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -78,10 +79,11 @@ class RegistrationApiTest {
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final Map<String, String> names = new ConcurrentHashMap<>();
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private final RecordingLog log = new RecordingLog();
   private final RegistrationApi api =
       new RegistrationApi(
+          Scheduler.SYSTEM,
           services,
           () -> SNAPSHOT,
           new NodeAddresses(
@@ -96,7 +98,16 @@ class RegistrationApiTest {
   @BeforeEach
   void start() throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server = new HttpServer(new HttpServer.Options(anyPort, token, 65_536), new RecordingLog());
+    server =
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                token,
+                65_536,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     api.addTo(server);
     server.start();
   }
@@ -212,7 +223,7 @@ class RegistrationApiTest {
             one -> assertThat(one.target().get(0)).contains(reason).doesNotContain("secret"));
     assertThat(send("GET", "/v1/agent/health/service/id/web", "").statusCode()).isEqualTo(503);
     assertThat(log.lines()).hasSize(2).allMatch(line -> line.contains(reason));
-    LocalServices next = new LocalServices(Clock.systemUTC());
+    LocalServices next = new LocalServices(Scheduler.SYSTEM);
     next.open(files, folder);
     assertThat(next.services().get(0).service().checks()).isEqualTo(only().checks());
   }
@@ -306,6 +317,7 @@ class RegistrationApiTest {
     assertThat(only()).hasToString("db:10.9.0.1:80");
     HostNames follower =
         new HostNames(
+            Scheduler.SYSTEM,
             services,
             () -> SNAPSHOT,
             new AnonymousAccessPolicy(services, () -> SNAPSHOT, new NodeAddresses()),
@@ -316,7 +328,7 @@ class RegistrationApiTest {
     names.put("db.lan", "10.6.6.6");
     follower.refresh().join();
     assertThat(only()).hasToString("db:80");
-    services.registrar().register(service);
+    services.registrar().register(service, Owner.TRUSTED);
     names.put("db.lan", "10.7.7.7");
     follower.refresh().join();
     assertThat(only()).hasToString("db:10.7.7.7:80");
@@ -776,7 +788,7 @@ class RegistrationApiTest {
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, true);
     put("maintenance?enable=false", "");
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(false, false);
-    services.drainer().drain(LocalServices.ALL);
+    services.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
     assertThat(send("PUT", "/v1/agent/maintenance?enable=false", "").statusCode()).isEqualTo(403);
   }
 

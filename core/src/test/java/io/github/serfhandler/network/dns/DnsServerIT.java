@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
@@ -57,7 +58,7 @@ class DnsServerIT {
 
   @BeforeEach
   void start() throws IOException {
-    server = DnsServer.start(DnsResponseTest.SETTINGS, log);
+    server = DnsServer.start(Scheduler.SYSTEM, DnsResponseTest.SETTINGS, log);
   }
 
   @AfterEach
@@ -339,6 +340,7 @@ class DnsServerIT {
             /* addressLimit= */ 0,
             /* refusesUnknownAddresses= */ false);
 
-    assertThatThrownBy(() -> DnsServer.start(taken, log)).isInstanceOf(BindException.class);
+    assertThatThrownBy(() -> DnsServer.start(Scheduler.SYSTEM, taken, log))
+        .isInstanceOf(BindException.class);
   }
 }

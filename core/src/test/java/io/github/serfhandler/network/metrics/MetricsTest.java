@@ -13,6 +13,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.managed.FilesWithoutRules;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.render.YamlRenderer;
@@ -56,7 +57,7 @@ class MetricsTest {
             clock,
             this::nanoTime,
             log::add);
-    files = ManagedFiles.start(specs, store, folder, log);
+    files = FilesWithoutRules.start(specs, store, folder, log);
     metrics.source("files", sink -> metrics.collectFiles(files, sink));
   }
 

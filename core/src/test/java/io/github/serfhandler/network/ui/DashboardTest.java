@@ -36,6 +36,7 @@ import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -94,33 +95,37 @@ class DashboardTest {
   private HttpServer server;
   private final FakeAgent agent = FakeAgent.start();
   private final ProblemList problems = new ProblemList(Clock.systemUTC());
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private volatile List<Problem> found = List.of();
   private volatile LocalStatus work = LocalStatus.NONE;
   private final AtomicInteger collected = new AtomicInteger();
 
-  private final History history = new History(Clock.systemUTC());
+  private final History history = new History(Scheduler.SYSTEM);
 
   @BeforeEach
   void start() throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     Optional<String> token = Optional.of("secret");
-    server = new HttpServer(new HttpServer.Options(anyPort, token, 100), new RecordingLog());
+    server =
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                token,
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
     store = new ConfigStore(folder, files, Clock.systemUTC(), 5, notice -> {});
     Supplier<SerfClient> clients =
         () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
     cluster =
         new ClusterMonitor(
-            clients,
-            Budgets.unlimited(),
-            problems,
-            "1",
-            Clock.systemUTC(),
-            System::nanoTime,
-            new RecordingLog());
+            Scheduler.SYSTEM, clients, Budgets.unlimited(), problems, "1", new RecordingLog());
     api =
         new ConsulApi(
+            Scheduler.SYSTEM,
             false,
             new ConfigIndex(store, Clock.systemUTC()),
             true,
@@ -129,6 +134,7 @@ class DashboardTest {
     problems.own("test", () -> found);
     dashboard =
         new Dashboard(
+            Scheduler.SYSTEM,
             new Dashboard.Options(
                 "1.2.3", "shop-eu", true, true, List.of(Path.of("/etc/plain.json"))),
             store,
@@ -142,7 +148,6 @@ class DashboardTest {
             clients,
             cluster,
             history,
-            Clock.systemUTC(),
             new RecordingLog());
     dashboard.addTo(server);
     server.start();
@@ -370,8 +375,12 @@ class DashboardTest {
         .registrar()
         .register(
             new LocalService(
-                "web1", "shop", "web", 80, null, List.of(), Map.of(), List.of(check), false));
-    assertThat(services.registrar().report("alive", HealthStatus.PASSING, "all 7 workers answer"))
+                "web1", "shop", "web", 80, null, List.of(), Map.of(), List.of(check), false),
+            Owner.TRUSTED);
+    assertThat(
+            services
+                .registrar()
+                .report("alive", HealthStatus.PASSING, "all 7 workers answer", Owner.TRUSTED))
         .isTrue();
     work = work(new GroupStatus.Counters(1, 0, 1, 0, 0));
     show(member("a", ALIVE));

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckProfiles;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -58,7 +59,8 @@ class CheckProfilesTest {
 
   @Test
   void theRecordTurnsOffTheTcpChecksOfConsumers(@TempDir Path folder) {
-    LocalServices services = new LocalServices(ManualClock.create());
+    LocalServices services =
+        new LocalServices(new Scheduler(ManualClock.create(), System::nanoTime));
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.configure(
           List.of(

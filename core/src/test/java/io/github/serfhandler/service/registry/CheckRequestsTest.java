@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.gossip.PeerMessages;
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,8 @@ class CheckRequestsTest {
   private final List<String> sent = new ArrayList<>();
   private final CheckRequests requests = new CheckRequests(() -> now);
   private final PeerMessages messages =
-      new PeerMessages((to, message) -> sent.add(new String(message, UTF_8)), node -> true);
+      new PeerMessages(
+          Scheduler.SYSTEM, (to, message) -> sent.add(new String(message, UTF_8)), node -> true);
 
   private List<Instance> see(Catalog catalog) {
     Snapshot snapshot = new Snapshot("n0", catalog, View.EMPTY, Map.of());

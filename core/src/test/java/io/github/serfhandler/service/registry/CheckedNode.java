@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckResult.Cause;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -32,7 +33,8 @@ final class CheckedNode {
 
   private long millis;
   final LocalServices services =
-      new LocalServices(ManualClock.create(), () -> Duration.ofMillis(millis).toNanos());
+      new LocalServices(
+          new Scheduler(ManualClock.create(), () -> Duration.ofMillis(millis).toNanos()));
 
   /** Whether a load balancer requests a run at every step. */
   boolean isSuspected;

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testing.Damage;
@@ -48,12 +50,15 @@ class DamagedRegistryTest {
       String json =
           "{\"Name\": \"web%d\", \"Port\": %d, \"Tags\": [\"%s\"], \"Checks\": [%s]}"
               .formatted(i, 8000 + i, "x".repeat(2500), check);
-      daemon.registrar().register(RegistrationBody.of(json.getBytes(UTF_8)).service("shop", null));
+      daemon
+          .registrar()
+          .register(RegistrationBody.of(json.getBytes(UTF_8)).service("shop", null), Owner.TRUSTED);
       daemon.save();
     }
-    assertThat(daemon.registrar().report("ttl", HealthStatus.CRITICAL, "error 500")).isTrue();
-    daemon.drainer().drain("shop/web1");
-    daemon.drainer().drain("shop/web2");
+    assertThat(daemon.registrar().report("ttl", HealthStatus.CRITICAL, "error 500", Owner.TRUSTED))
+        .isTrue();
+    daemon.drainer().drain("shop/web1", "", Owner.OPERATOR);
+    daemon.drainer().drain("shop/web2", "", Owner.OPERATOR);
     ServiceTags unused = daemon.next(NO_TAGS);
     write("checks.json", daemon.lastStatus());
   }
@@ -63,7 +68,7 @@ class DamagedRegistryTest {
   }
 
   private LocalServices open() {
-    LocalServices services = new LocalServices(clock, () -> 0);
+    LocalServices services = new LocalServices(new Scheduler(clock, () -> 0));
     services.open(store, folder);
     return services;
   }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.ManualClock;
@@ -32,7 +34,7 @@ class DefinitionResolverTest {
 
   @BeforeEach
   void start() {
-    services = new LocalServices(clock);
+    services = new LocalServices(new Scheduler(clock, System::nanoTime));
     registries.open(services, store, folder);
     define("db.test");
     services.onChange(() -> {}, () -> {});
@@ -109,7 +111,8 @@ class DefinitionResolverTest {
     services
         .registrar()
         .register(
-            new LocalService("local", "", "db", 5432, null, List.of(), Map.of(), List.of(), false));
+            new LocalService("local", "", "db", 5432, null, List.of(), Map.of(), List.of(), false),
+            Owner.TRUSTED);
     assertThat(announced()).containsExactly("node");
   }
 }

@@ -14,6 +14,7 @@ import io.github.serfhandler.http.Sender;
 import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.network.api.RegistrationApi;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
 import io.github.serfhandler.service.definition.LocalService;
@@ -58,7 +59,7 @@ class DurableRegistryTest {
   private static final ServiceTags EMPTY = new ServiceTags(Map.of("products", "shop"));
   private static final ServiceTags WITHDRAWN = EMPTY.with(ServiceTags.SVC, ",");
 
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private final Semaphore begun = new Semaphore(0);
   private final BlockingQueue<Boolean> results = new LinkedBlockingQueue<>();
   private volatile Runnable beforeWrite = () -> {};
@@ -138,7 +139,7 @@ class DurableRegistryTest {
       for (Path file : files.toList()) {
         Files.copy(file, copy.resolve(folder.relativize(file)));
       }
-      LocalServices next = new LocalServices(Clock.systemUTC());
+      LocalServices next = new LocalServices(Scheduler.SYSTEM);
       next.open(new FileStore(Clock.systemUTC(), notice -> {}), copy);
       next.startMonitoring(() -> {}, () -> {});
       next.adopt(EMPTY);
@@ -228,8 +229,10 @@ class DurableRegistryTest {
         () ->
             services
                 .registrar()
-                .register(Services.web(80, Services.ttl("ttl", LONG, Duration.ZERO))));
-    Runnable report = () -> services.registrar().report("ttl", HealthStatus.WARNING, "");
+                .register(
+                    Services.web(80, Services.ttl("ttl", LONG, Duration.ZERO)), Owner.TRUSTED));
+    Runnable report =
+        () -> services.registrar().report("ttl", HealthStatus.WARNING, "", Owner.TRUSTED);
     CompletableFuture<String> first = stall(report);
     CompletableFuture<String> repeat = services.saving(report, LONG);
     assertThat(repeat).isNotDone();
@@ -245,7 +248,7 @@ class DurableRegistryTest {
   void reportsAnUnknownIdOnlyWhenItsRemovalIsSaved(String path) {
     save(register(80));
     Map<String, RequestHandler> routes = new HashMap<>();
-    try (RegistrationApi api = new RegistrationApi(services, () -> null)) {
+    try (RegistrationApi api = new RegistrationApi(Scheduler.SYSTEM, services, () -> null)) {
       api.addChangesTo((method, route, handler) -> routes.put(route, handler));
       var unused = stall(() -> services.registrar().deregister("app"));
       ServerRequest request =
@@ -312,9 +315,9 @@ class DurableRegistryTest {
   void keepsTheDrainOfAnAbsentServiceDuringRecovery() {
     save(register(80));
     save(maintenance(true));
-    save(() -> services.drainer().drain("shop/web:90", "later"));
+    save(() -> services.drainer().drain("shop/web:90", "later", Owner.OPERATOR));
     for (LocalServices next : crashesDuring(register(81))) {
-      next.registrar().register(app("other", 90));
+      next.registrar().register(app("other", 90), Owner.TRUSTED);
       assertThat(describe(next)).endsWith("90 later");
     }
   }
@@ -352,7 +355,7 @@ class DurableRegistryTest {
   void withdrawsAServiceThatASlowCommandHasAnnouncedAgain() {
     save(register(80));
     ServiceTags announced = announce(EMPTY);
-    LocalServices command = new LocalServices(Clock.systemUTC());
+    LocalServices command = new LocalServices(Scheduler.SYSTEM);
     command.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
     save(() -> services.registrar().deregister("app"));
     ServiceTags stale = command.next(announce(announced));
@@ -373,7 +376,7 @@ class DurableRegistryTest {
   @Test
   void withdrawsAServiceThatACommandHasAnnouncedDuringTheStart() {
     save(register(80));
-    LocalServices command = new LocalServices(Clock.systemUTC());
+    LocalServices command = new LocalServices(Scheduler.SYSTEM);
     command.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
     ServiceTags announced = command.next(EMPTY);
     save(() -> services.registrar().deregister("app"));
@@ -411,7 +414,7 @@ class DurableRegistryTest {
 
   @Test
   void letsAClientEndItsMaintenanceBesideAnotherOwnersInstance() {
-    save(() -> services.registrar().register(app("trusted", 90)));
+    save(() -> services.registrar().register(app("trusted", 90), Owner.TRUSTED));
     save(register(80));
     save(maintenance(true));
     save(maintenance(false));
@@ -433,10 +436,10 @@ class DurableRegistryTest {
   @Test
   void aDrainByAnotherProcessSchedulesARefresh() {
     Reactions tasks = refreshing();
-    LocalServices command = new LocalServices(Clock.systemUTC());
+    LocalServices command = new LocalServices(Scheduler.SYSTEM);
     command.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
 
-    command.drainer().drain(LocalServices.ALL);
+    command.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
     command.save();
 
     await().until(() -> tasks.run() >= 0 && services.drainer().isNodeDrained());

@@ -16,6 +16,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckTracker;
@@ -62,7 +63,9 @@ class FailOpenPolicyTest {
 
   @BeforeEach
   void open() {
-    services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+    services =
+        new LocalServices(
+            new Scheduler(clock, () -> Duration.between(start, clock.instant()).toNanos()));
     registries.open(services, new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
@@ -179,8 +182,8 @@ class FailOpenPolicyTest {
     services
         .registrar()
         .register(
-            new LocalService(
-                "db", "shop", "db", 5432, null, List.of(), Map.of(), List.of(), false));
+            new LocalService("db", "shop", "db", 5432, null, List.of(), Map.of(), List.of(), false),
+            Owner.TRUSTED);
     run(1);
   }
 
@@ -241,7 +244,7 @@ class FailOpenPolicyTest {
     registerWithoutChecks();
     add(ttl);
     run(1);
-    assertThat(services.registrar().report("c", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("c", PASSING, "", Owner.TRUSTED)).isTrue();
     run(60);
     assertThat(own().down()).isTrue();
     assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
@@ -327,7 +330,7 @@ class FailOpenPolicyTest {
       String body =
           "{'ID': '%1$s', 'Name': 'db', 'Port': 5432, 'Tags': ['%1$s'], 'Check': {'TTL': '10m'}}";
       byte[] json = body.formatted(role).replace('\'', '"').getBytes(StandardCharsets.UTF_8);
-      services.registrar().register(RegistrationBody.of(json).service("shop", null));
+      services.registrar().register(RegistrationBody.of(json).service("shop", null), Owner.TRUSTED);
     }
     report("primary", PASSING, PASSING, CRITICAL, CRITICAL);
     report("replica", PASSING, PASSING, PASSING, PASSING, PASSING, PASSING, CRITICAL);
@@ -437,7 +440,7 @@ class FailOpenPolicyTest {
   void aDrainedInstanceIsExcludedOnlyIfItsCheckFails() {
     peer(HEALTHY);
     define(Map.of(), tcp(1));
-    services.drainer().drain(ENDPOINT);
+    services.drainer().drain(ENDPOINT, "", Owner.OPERATOR);
     run(30);
     assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
     result = CheckResult.of(CRITICAL, "");
@@ -518,7 +521,7 @@ class FailOpenPolicyTest {
   @Test
   void aDrainedInstanceIsNoStandby() {
     define(ACTIVE_STANDBY, tcp(1));
-    services.drainer().drain(ENDPOINT);
+    services.drainer().drain(ENDPOINT, "", Owner.OPERATOR);
     step();
     assertThat(inRotationWhenAllFail()).isEmpty();
     result = CheckResult.of(CRITICAL, "");

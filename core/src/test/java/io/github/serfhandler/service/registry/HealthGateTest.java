@@ -3,11 +3,13 @@ package io.github.serfhandler.service.registry;
 import static io.github.serfhandler.service.check.Services.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.ManualClock;
 import java.time.Duration;
@@ -32,7 +34,8 @@ class HealthGateTest {
   private final ManualClock clock = ManualClock.create();
   private final Instant start = clock.instant();
   private final LocalServices services =
-      new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+      new LocalServices(
+          new Scheduler(clock, () -> Duration.between(start, clock.instant()).toNanos()));
 
   @BeforeEach
   void register() {
@@ -40,7 +43,9 @@ class HealthGateTest {
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     services
         .registrar()
-        .register(web(8080, Services.check("http", CheckKind.HTTP, "http://127.0.0.1:1/")));
+        .register(
+            web(8080, Services.check("http", CheckKind.HTTP, "http://127.0.0.1:1/")),
+            Owner.TRUSTED);
   }
 
   /**
@@ -90,7 +95,7 @@ class HealthGateTest {
     HealthGate all = new HealthGate(services, Set.of(), Map.of());
     all.begin();
     assertThat(all.result(/* isUsed= */ true).reason()).contains("is unhealthy");
-    services.drainer().drain("shop/web");
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     assertThat(all.result(/* isUsed= */ true).reason()).isEmpty();
   }
 
@@ -130,12 +135,15 @@ class HealthGateTest {
   private void startWithTtl(int port) {
     services
         .registrar()
-        .register(web(port, Services.ttl("ttl" + port, Duration.ofMinutes(1), Duration.ZERO)));
+        .register(
+            web(port, Services.ttl("ttl" + port, Duration.ofMinutes(1), Duration.ZERO)),
+            Owner.TRUSTED);
     report(port);
   }
 
   private void report(int port) {
-    assertThat(services.registrar().report("ttl" + port, HealthStatus.PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl" + port, HealthStatus.PASSING, "", Owner.TRUSTED))
+        .isTrue();
   }
 
   @Test
@@ -160,11 +168,11 @@ class HealthGateTest {
 
   @Test
   void waitsForEveryInstanceEvenWithoutChecks() {
-    services.registrar().register(web(8081));
+    services.registrar().register(web(8081), Owner.TRUSTED);
     HealthGate gate = begin();
     deregister();
     assertThat(gate.result(/* isUsed= */ true).reason()).contains("1 of 2");
-    services.registrar().register(web(8082));
+    services.registrar().register(web(8082), Owner.TRUSTED);
     assertThat(gate.result(/* isUsed= */ true).reason()).isEmpty();
     assertThat(gate.isChecked()).isFalse();
   }
@@ -248,7 +256,7 @@ class HealthGateTest {
   void waitsForAServiceThatDrainedItselfForItsRestart() {
     HealthGate gate = begin();
     assertThat(poll(gate, 3, PASSES).reason()).isEmpty();
-    services.drainer().drain("shop/web");
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     assertThat(poll(gate, 60, PASSES).reason()).contains("0 of 1", "drained");
   }
 
@@ -257,7 +265,7 @@ class HealthGateTest {
   void acceptsALaterDrainOnlyOfAHealthyService(boolean isHealthy) {
     HealthGate gate = begin();
     assertThat(poll(gate, 31, PASSES).reason()).isEmpty();
-    services.drainer().drain("shop/web");
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     assertThat(poll(gate, 3, isHealthy ? PASSES : REFUSED).isFailure()).isFalse();
     deregister();
     assertThat(gate.result(/* isUsed= */ true).reason().isEmpty()).isEqualTo(isHealthy);

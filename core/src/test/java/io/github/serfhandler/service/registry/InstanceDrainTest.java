@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests that each container and service ID has its own drain and its own health. */
 class InstanceDrainTest {
   private final Registries registries = new Registries();
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private final Registrar registrar = services.registrar();
   private final ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
   private ServiceRecordFixture told;
@@ -126,8 +127,9 @@ class InstanceDrainTest {
 
   @Test
   void notesALastingWarningWhileTheInstanceIsInRotation() {
-    registrar.register(service("a", "web", 80));
-    assertThat(registrar.report("service:a", HealthStatus.WARNING, "secret")).isTrue();
+    registrar.register(service("a", "web", 80), Owner.TRUSTED);
+    assertThat(registrar.report("service:a", HealthStatus.WARNING, "secret", Owner.TRUSTED))
+        .isTrue();
     Instant since = services.checks().get(0).since();
     assertThat(ServiceMonitor.warningNote(services, since.plusSeconds(29))).isEmpty();
     assertThat(ServiceMonitor.warningNote(services, since.plusSeconds(31)).orElseThrow())
@@ -169,9 +171,10 @@ class InstanceDrainTest {
   @ParameterizedTest
   @CsvSource({"root", "twin"})
   void workersOfDifferentOwnersHaveTheirOwnHealth(String failing) {
-    registrar.register(service("root", "worker", 0));
+    registrar.register(service("root", "worker", 0), Owner.TRUSTED);
     registrar.register(service("twin", "worker", 0), new Owner(false, "alice"));
-    assertThat(registrar.report("service:" + failing, HealthStatus.CRITICAL, "")).isTrue();
+    assertThat(registrar.report("service:" + failing, HealthStatus.CRITICAL, "", Owner.TRUSTED))
+        .isTrue();
     ServiceRegistration instance = announced();
     assertThat(instance.down()).isFalse();
     assertThat(instance.metadata().listing().entries())
@@ -197,7 +200,7 @@ class InstanceDrainTest {
     run("n1:a:0", "web", port);
     run("n1:b:0", "web", otherPort);
     services.drainer().setMaintenance("n1:a:0", true, "leak", Owner.OPERATOR);
-    services.drainer().drain(LocalServices.ALL, "kernel");
+    services.drainer().drain(LocalServices.ALL, "kernel", Owner.OPERATOR);
     assertThat(services.services())
         .map(one -> one.unmaskedReason().detail())
         .containsExactly("leak", "kernel");

@@ -3,6 +3,7 @@ package io.github.serfhandler.service.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckTracker;
@@ -56,14 +57,15 @@ class LargeNodeTest {
   @Test
   void wakesTheMonitorOnceForABatchOfRequests() {
     // Each reading of the time advances it, so that a pass has a duration.
-    LocalServices services = new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI / 50));
+    LocalServices services =
+        new LocalServices(new Scheduler(Clock.systemUTC(), () -> now.addAndGet(MILLI / 50)));
     AtomicInteger wakeups = new AtomicInteger();
     services.onChange(wakeups::incrementAndGet, () -> {});
     long wait = 0;
     int port = 0;
     while (port < PassLimiter.MIN_SERVICES + 50) {
       port++;
-      services.registrar().register(web("web-" + port, port, false));
+      services.registrar().register(web("web-" + port, port, false), Owner.TRUSTED);
       assertThat(services.checkLoop().start()).isEmpty();
       wait = services.checkLoop().remaining();
       if (wait < Duration.ofHours(1).toNanos()) {
@@ -84,14 +86,17 @@ class LargeNodeTest {
   @Test
   @Tag("slow")
   void recordsAFailedCheckWhileOtherChangesArePostponed(@TempDir Path folder) {
-    LocalServices services = new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI));
-    services.registrar().register(Services.web(9999, Services.check("c", CheckKind.TCP, "a:1")));
+    LocalServices services =
+        new LocalServices(new Scheduler(Clock.systemUTC(), () -> now.addAndGet(MILLI)));
+    services
+        .registrar()
+        .register(Services.web(9999, Services.check("c", CheckKind.TCP, "a:1")), Owner.TRUSTED);
     CheckTracker check = services.checkLoop().start().get(0);
     services.checkLoop().finish(check, CheckResult.of(HealthStatus.PASSING, ""));
     try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
       assertThat(services.next(new ServiceTags(Map.of("products", "shop"))).all()).isNotEmpty();
       for (int port = 1; port < 300 && record.all().size() == services.size(); port++) {
-        services.registrar().register(Services.web(port));
+        services.registrar().register(Services.web(port), Owner.TRUSTED);
         boolean unused = services.hasRecordChanged();
       }
       assertThat(record.all()).hasSizeLessThan(services.size());
@@ -108,11 +113,12 @@ class LargeNodeTest {
   @Tag("slow")
   void combinesFailuresThatFollowEachOtherClosely(@TempDir Path folder) {
     LocalServices services =
-        new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI / 1000));
+        new LocalServices(new Scheduler(Clock.systemUTC(), () -> now.addAndGet(MILLI / 1000)));
     for (int port = 1; port <= PassLimiter.MIN_SERVICES; port++) {
       services
           .registrar()
-          .register(Services.web(port, Services.check("c" + port, CheckKind.TCP, "a:1")));
+          .register(
+              Services.web(port, Services.check("c" + port, CheckKind.TCP, "a:1")), Owner.TRUSTED);
     }
     now.addAndGet(Duration.ofMinutes(1).toNanos());
     List<CheckTracker> checks = services.checkLoop().start();

@@ -19,6 +19,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.check.CheckKind;
@@ -68,7 +69,8 @@ class LocalServicesTest {
 
   private LocalServices create() {
     Instant start = clock.instant();
-    return new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+    return new LocalServices(
+        new Scheduler(clock, () -> Duration.between(start, clock.instant()).toNanos()));
   }
 
   private LocalServices open(Path folder) {
@@ -99,9 +101,9 @@ class LocalServicesTest {
 
   @Test
   void replacesAServiceWithTheSameIdOrEndpoint() {
-    services.registrar().register(service("a", "shop", 8080, false, http(1)));
-    services.registrar().register(service("a", "shop", 8081, false, http(1)));
-    services.registrar().register(service("b", "shop", 8081, false, http(2)));
+    services.registrar().register(service("a", "shop", 8080, false, http(1)), Owner.TRUSTED);
+    services.registrar().register(service("a", "shop", 8081, false, http(1)), Owner.TRUSTED);
+    services.registrar().register(service("b", "shop", 8081, false, http(2)), Owner.TRUSTED);
     assertThat(services.services()).hasSize(1);
     assertThat(only().service().id()).isEqualTo("b");
     assertThat(services.checks()).singleElement().matches(check -> check.serviceId().equals("b"));
@@ -111,9 +113,9 @@ class LocalServicesTest {
   @Test
   void othersKnowOfAServiceBeforeItIsInTheTags(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
-      services.registrar().register(web(80));
+      services.registrar().register(web(80), Owner.TRUSTED);
       assertThat(plan(EMPTY)).containsKey("record");
-      services.registrar().register(web(81));
+      services.registrar().register(web(81), Owner.TRUSTED);
       assertThat(services.record()).isZero();
       assertThat(told.all())
           .extracting(ServiceRegistration::toString)
@@ -125,7 +127,7 @@ class LocalServicesTest {
   void savesTheRecordBeforeTheTagsNameIt(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       told.exchange.close(); // Its thread would save the record a moment later.
-      services.registrar().register(web(80));
+      services.registrar().register(web(80), Owner.TRUSTED);
 
       assertThat(services.next(new ServiceTags(Map.of())).all()).containsKey("record");
 
@@ -139,14 +141,14 @@ class LocalServicesTest {
   @Test
   void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
-      services.registrar().register(web(80));
+      services.registrar().register(web(80), Owner.TRUSTED);
       // These tags are planned but not set yet.
       assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80");
       assertThat(services.registrar().deregister("web-80")).isTrue();
       boolean unused = services.hasRecordChanged();
       assertThat(told.all()).isEmpty();
 
-      services.registrar().register(web(80));
+      services.registrar().register(web(80), Owner.TRUSTED);
       ServiceTags announced = services.next(EMPTY);
       services.adopt(announced);
       assertThat(services.registrar().deregister("web-80")).isTrue();
@@ -155,7 +157,7 @@ class LocalServicesTest {
       assertThat(told.all()).as(ofOldSnapshot.toString()).isEmpty();
 
       services.adopt(removed); // The last plan is still that of the old snapshot.
-      services.registrar().register(web(81));
+      services.registrar().register(web(81), Owner.TRUSTED);
       assertThat(services.record()).isZero();
       assertThat(told.all()).map(ServiceRegistration::toString).containsExactly("shop/web:81");
       assertThat(services.registrar().deregister("web-81")).isTrue();
@@ -182,7 +184,8 @@ class LocalServicesTest {
           .registrar()
           .register(
               new LocalService(
-                  tag, "shop", "dns", 53, null, List.of(tag), Map.of(), List.of(), false));
+                  tag, "shop", "dns", 53, null, List.of(tag), Map.of(), List.of(), false),
+              Owner.TRUSTED);
     }
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/dns:53");
     assertThat(services.registrar().deregister("udp")).isTrue();
@@ -212,37 +215,47 @@ class LocalServicesTest {
 
   @Test
   void workersWithoutAPortAreDownOnlyTogether() {
-    services.registrar().register(service("a", "shop", 0, false, ttl("ttl-a", TTL, Duration.ZERO)));
-    services.registrar().register(service("b", "shop", 0, false, ttl("ttl-b", TTL, Duration.ZERO)));
-    assertThat(services.registrar().report("ttl-a", CRITICAL, "")).isTrue();
-    assertThat(services.registrar().report("ttl-b", PASSING, "")).isTrue();
+    services
+        .registrar()
+        .register(service("a", "shop", 0, false, ttl("ttl-a", TTL, Duration.ZERO)), Owner.TRUSTED);
+    services
+        .registrar()
+        .register(service("b", "shop", 0, false, ttl("ttl-b", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl-a", CRITICAL, "", Owner.TRUSTED)).isTrue();
+    assertThat(services.registrar().report("ttl-b", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
-    assertThat(services.registrar().report("ttl-b", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl-b", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web");
     assertThat(services.registrar().deregister("b")).isTrue();
-    assertThat(services.registrar().report("ttl-a", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl-a", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
   }
 
   /** Some applications generate a new service ID at each start. */
   @Test
   void aWorkerWithoutAPortRegistersAgainAfterACrash() {
-    services.registrar().register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
-    services.registrar().register(service("b", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
+    services
+        .registrar()
+        .register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    services
+        .registrar()
+        .register(service("b", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
     assertThat(services.services()).hasSize(1);
     assertThat(only().service().id()).isEqualTo("b");
-    services.registrar().register(service("c", "shop", 0, false, ttl("other", TTL, Duration.ZERO)));
+    services
+        .registrar()
+        .register(service("c", "shop", 0, false, ttl("other", TTL, Duration.ZERO)), Owner.TRUSTED);
     assertThat(services.services()).hasSize(2);
   }
 
   @Test
   void limitsTheNumberOfServices() {
     for (int i = 0; i < 1000; i++) {
-      services.registrar().register(web(1000 + i));
+      services.registrar().register(web(1000 + i), Owner.TRUSTED);
     }
-    assertThatThrownBy(() -> services.registrar().register(web(9999)))
+    assertThatThrownBy(() -> services.registrar().register(web(9999), Owner.TRUSTED))
         .hasMessageContaining("1000 services");
-    services.registrar().register(service("web-1000", "shop", 9999, false));
+    services.registrar().register(service("web-1000", "shop", 9999, false), Owner.TRUSTED);
   }
 
   /** Without a limit, registrations could need more memory than a small node has. */
@@ -256,12 +269,13 @@ class LocalServicesTest {
     assertThatThrownBy(
             () ->
                 IntStream.range(1, 256)
-                    .forEach(port -> services.registrar().register(web(port, long1))))
+                    .forEach(
+                        port -> services.registrar().register(web(port, long1), Owner.TRUSTED)))
         .hasMessageContaining("would have more than 4194304 characters");
     assertThat(services.services()).hasSizeBetween(100, 130);
-    services.registrar().register(web(1, long1));
+    services.registrar().register(web(1, long1), Owner.TRUSTED);
     assertThat(services.registrar().deregister("web-1")).isTrue();
-    services.registrar().register(web(2000, long1));
+    services.registrar().register(web(2000, long1), Owner.TRUSTED);
 
     LocalServices shared = create();
     assertThatThrownBy(
@@ -286,18 +300,22 @@ class LocalServicesTest {
   @Tag("slow")
   void theOldestFailedServiceGivesWayToANewOne() {
     for (int i = 0; i < 1000; i++) {
-      services.registrar().register(web(1000 + i, ttl("ttl" + i, TTL, Duration.ZERO)));
-      assertThat(services.registrar().report("ttl" + i, i < 2 ? CRITICAL : PASSING, "")).isTrue();
+      services
+          .registrar()
+          .register(web(1000 + i, ttl("ttl" + i, TTL, Duration.ZERO)), Owner.TRUSTED);
+      assertThat(
+              services.registrar().report("ttl" + i, i < 2 ? CRITICAL : PASSING, "", Owner.TRUSTED))
+          .isTrue();
       clock.advance(Duration.ofSeconds(1));
     }
-    services.registrar().register(web(2000));
-    services.registrar().register(web(2001));
+    services.registrar().register(web(2000), Owner.TRUSTED);
+    services.registrar().register(web(2001), Owner.TRUSTED);
     assertThat(services.services())
         .hasSize(1000)
         .extracting(one -> one.service().port())
         .doesNotContain(1000, 1001)
         .contains(1002, 2000, 2001);
-    assertThatThrownBy(() -> services.registrar().register(web(2002)))
+    assertThatThrownBy(() -> services.registrar().register(web(2002), Owner.TRUSTED))
         .hasMessageContaining("1000 services");
   }
 
@@ -305,11 +323,11 @@ class LocalServicesTest {
   @Test
   void forgetsDrainsOfServicesThatHaveEnded() {
     services.adopt(EMPTY);
-    services.registrar().register(web(80));
-    services.drainer().drain("shop/web");
+    services.registrar().register(web(80), Owner.TRUSTED);
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     for (int i = 0; i < 300; i++) {
       clock.advance(Duration.ofSeconds(1));
-      services.drainer().drain("shop/preview" + i);
+      services.drainer().drain("shop/preview" + i, "", Owner.OPERATOR);
     }
     assertThat(only().drained()).isTrue();
     services.adopt(EMPTY.with("svc", "shop/preview0:1,shop/preview299:1"));
@@ -319,7 +337,8 @@ class LocalServicesTest {
   @Test
   void keepsServicesOfTheSettingsFromTheApi() {
     services.configure(List.of(service("a", "shop", 8080, true)));
-    assertThatThrownBy(() -> services.registrar().register(service("a", "shop", 8080, false)))
+    assertThatThrownBy(
+            () -> services.registrar().register(service("a", "shop", 8080, false), Owner.TRUSTED))
         .hasMessageContaining("is defined in the settings");
     assertThatThrownBy(() -> services.registrar().deregister("a"))
         .hasMessageContaining("remove it there");
@@ -330,31 +349,32 @@ class LocalServicesTest {
 
   @Test
   void aServiceOfTheSettingsReplacesTheSameOneOfTheApi() {
-    services.registrar().register(service("api", "shop", 8080, false, http(1)));
+    services.registrar().register(service("api", "shop", 8080, false, http(1)), Owner.TRUSTED);
     services.configure(List.of(service("settings", "", 8080, true, http(2))));
     services.adopt(EMPTY);
     assertThat(only().service().configured()).isTrue();
     // An application that also registers itself must still be able to start and send TTL updates.
     services
         .registrar()
-        .register(service("api", "shop", 8080, false, ttl("report", TTL, Duration.ZERO)));
-    assertThat(services.registrar().report("report", CRITICAL, "")).isTrue();
+        .register(
+            service("api", "shop", 8080, false, ttl("report", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(services.registrar().report("report", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).doesNotContainKey("down");
     assertThat(services.planIn()).isEqualTo(WorkerThread.NEVER);
     assertThat(only().service().configured()).isTrue();
     services.configure(List.of());
     assertThat(only().status()).isEqualTo(CRITICAL);
     services.configure(List.of(service("settings", "", 8080, true, http(2))));
-    services.registrar().register(service("api", "shop", 8081, false, http(1)));
+    services.registrar().register(service("api", "shop", 8081, false, http(1)), Owner.TRUSTED);
     assertThat(services.services()).hasSize(2);
   }
 
   /** A container crashes, and its replacement has a different address but the same check ID. */
   @Test
   void aReportIsThatOfTheNewestInstanceWithTheCheck() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
-    services.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
+    services.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
     services
         .registrar()
         .register(
@@ -367,9 +387,10 @@ class LocalServicesTest {
                 List.of(),
                 Map.of(),
                 List.of(ttl("ttl", TTL, Duration.ZERO)),
-                false));
+                false),
+            Owner.TRUSTED);
     clock.advance(TTL);
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(services.checkLoop().start()).isEmpty();
     assertThat(services.services())
         .extracting(ServiceState::status)
@@ -380,42 +401,44 @@ class LocalServicesTest {
   @Test
   void aServiceThatRegistersAgainKeepsItsSeparateChecks(@TempDir Path folder) {
     LocalServices first = open(folder);
-    first.registrar().register(web(8080, http(1)));
+    first.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     first.registrar().addCheck("web-8080", http(2), Owner.TRUSTED);
     LocalServices second = open(folder);
     second
         .registrar()
-        .register(second.registrar().withSeparateChecks(web(8080, http(3)), Owner.TRUSTED));
+        .register(
+            second.registrar().withSeparateChecks(web(8080, http(3)), Owner.TRUSTED),
+            Owner.TRUSTED);
     assertThat(second.checks())
         .extracting(one -> one.check().id())
         .containsExactly("http3", "http2");
-    second.registrar().register(web(8080, http(3)));
+    second.registrar().register(web(8080, http(3)), Owner.TRUSTED);
     assertThat(second.checks()).extracting(one -> one.check().id()).containsExactly("http3");
   }
 
   @Test
   void aHealthyServiceStaysInRotationWhenItGetsAnotherCheck() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
     services.registrar().addCheck("web-8080", ttl("early", TTL, Duration.ZERO), Owner.TRUSTED);
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsKey("starting");
-    assertThat(services.registrar().report("early", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("early", PASSING, "", Owner.TRUSTED)).isTrue();
     services.registrar().addCheck("web-8080", ttl("late", TTL, Duration.ZERO), Owner.TRUSTED);
-    services.registrar().register(web(8081));
+    services.registrar().register(web(8081), Owner.TRUSTED);
     services.registrar().addCheck("web-8081", ttl("only", TTL, Duration.ZERO), Owner.TRUSTED);
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080,shop/web:8081");
     assertThat(services.checks()).extracting(CheckState::status).contains(PENDING);
-    assertThat(services.registrar().report("late", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("late", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
   }
 
   /** The {@code down} tag reflects the check that the service already had, not the added one. */
   @Test
   void anotherCheckOfAServiceThatFailsHasNotFailedYet() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     ServiceTags announced = services.next(EMPTY);
-    assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(services.next(announced).all()).containsEntry("down", "shop/web:8080");
     services.registrar().addCheck("web-8080", http(1), Owner.TRUSTED);
     assertThat(services.checks()).extracting(CheckState::status).containsExactly(CRITICAL, PENDING);
@@ -424,7 +447,7 @@ class LocalServicesTest {
   /** Nomad, for example, registers a service, and then its checks one by one. */
   @Test
   void theFirstResultOfACheckThatIsAddedLaterAppliesImmediately() {
-    services.registrar().register(web(8080));
+    services.registrar().register(web(8080), Owner.TRUSTED);
     ServiceTags announced = services.next(EMPTY);
     assertThat(announced.all()).containsEntry("svc", "shop/web:8080");
     services.registrar().addCheck("web-8080", http(1), Owner.TRUSTED);
@@ -438,10 +461,10 @@ class LocalServicesTest {
     ServiceTags present = EMPTY.with("svc", "shop/db:1");
     LocalServices first = open(folder);
     first.adopt(present);
-    first.registrar().register(web(8080));
+    first.registrar().register(web(8080), Owner.TRUSTED);
     first.registrar().addCheck("", ttl("disk", TTL, Duration.ofMinutes(1)), Owner.TRUSTED);
     assertThat(first.next(present).all()).doesNotContainKey("down");
-    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    assertThat(first.registrar().report("disk", CRITICAL, "full", Owner.TRUSTED)).isTrue();
     ServiceTags down = first.next(present);
     assertThat(down.all()).containsEntry("down", "shop/db:1,shop/web:8080");
     assertThat(first.services())
@@ -452,7 +475,7 @@ class LocalServicesTest {
     for (LocalServices node : List.of(first, open(folder))) {
       assertThat(node.nodeChecks()).hasSize(1);
       assertThat(node.services()).hasSize(1);
-      assertThat(node.registrar().report("disk", PASSING, "")).isTrue();
+      assertThat(node.registrar().report("disk", PASSING, "", Owner.TRUSTED)).isTrue();
       assertThat(node.next(down).all()).doesNotContainKey("down");
     }
     assertThat(first.registrar().removeCheck("disk", Owner.TRUSTED)).isTrue();
@@ -462,10 +485,10 @@ class LocalServicesTest {
 
   @Test
   void aCheckOfTheNodeThatTheSettingsNameNoMoreEnds() {
-    services.registrar().register(web(8080));
+    services.registrar().register(web(8080), Owner.TRUSTED);
     services.configure(
         List.of(LocalService.node(List.of(ttl("disk", TTL, Duration.ZERO)), Owner.OPERATOR)));
-    assertThat(services.registrar().report("disk", CRITICAL, "full")).isTrue();
+    assertThat(services.registrar().report("disk", CRITICAL, "full", Owner.TRUSTED)).isTrue();
     assertThat(only().status()).isEqualTo(CRITICAL);
     services.configure(List.of());
     assertThat(services.nodeChecks()).isEmpty();
@@ -476,10 +499,10 @@ class LocalServicesTest {
   @Test
   void aNodeCheckWithoutATokenAppliesOnlyToServicesWithoutAToken() {
     services.adopt(EMPTY);
-    services.registrar().register(web(80));
+    services.registrar().register(web(80), Owner.TRUSTED);
     services.registrar().register(web(81), Owner.ANYBODY);
     services.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.ANYBODY);
-    assertThat(services.registrar().report("disk", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("disk", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:81");
   }
 
@@ -488,7 +511,7 @@ class LocalServicesTest {
   void aServiceWithoutAProductStaysWhenAnotherOneBecomesTheFirst(@TempDir Path folder) {
     LocalServices first = open(folder);
     first.configure(List.of(configured(80)));
-    first.registrar().register(service("api", "", 81, false));
+    first.registrar().register(service("api", "", 81, false), Owner.TRUSTED);
     ServiceTags tags = first.next(EMPTY);
     ServiceTags other = tags.with("products", "blog:shop");
     for (LocalServices node : List.of(first, open(folder))) {
@@ -499,7 +522,7 @@ class LocalServicesTest {
               "web", /* inUse= */ true, "", /* keepsReason= */ false, /* mustExist= */ true);
       assertThat(node.drainer().apply(undrain).service()).isEqualTo("shop/web");
       // The application registers again with a different ID and port.
-      node.registrar().register(service("api2", "", 82, false));
+      node.registrar().register(service("api2", "", 82, false), Owner.TRUSTED);
       assertThat(node.next(other).all())
           .containsEntry("svc", "shop/web:80,shop/web:81,shop/web:82");
       assertThat(node.registrar().deregister("api2")).isTrue();
@@ -511,8 +534,8 @@ class LocalServicesTest {
   @Test
   void keepsTheReasonOfADrain(@TempDir Path folder) {
     LocalServices first = open(folder);
-    first.registrar().register(web(80));
-    first.drainer().drain("shop/web:80", "disk\nswap");
+    first.registrar().register(web(80), Owner.TRUSTED);
+    first.drainer().drain("shop/web:80", "disk\nswap", Owner.OPERATOR);
     LocalServices second = open(folder);
     assertThat(second.services().get(0).unmaskedReason())
         .returns(Reason.Code.DRAINED, Reason::code)
@@ -520,7 +543,7 @@ class LocalServicesTest {
     assertThat(second.drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
         .isEqualTo("disk swap");
     second.drainer().undrain("shop/web:80");
-    second.drainer().drain("shop/web:80");
+    second.drainer().drain("shop/web:80", "", Owner.OPERATOR);
     assertThat(open(folder).drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
         .isEmpty();
   }
@@ -528,13 +551,13 @@ class LocalServicesTest {
   @Test
   void readsTheReasonOfADrainByAnotherProcess(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.registrar().register(web(80));
-    runCommand(folder, drainer -> drainer.drain("shop/web:80", "by anna"));
+    resident.registrar().register(web(80), Owner.TRUSTED);
+    runCommand(folder, drainer -> drainer.drain("shop/web:80", "by anna", Owner.OPERATOR));
     resident.refresh();
     assertThat(resident.services().get(0).unmaskedReason())
         .returns(Reason.Code.DRAINED, Reason::code)
         .returns("by anna", Reason::detail);
-    runCommand(folder, drainer -> drainer.drain("shop/web:80", "new disk"));
+    runCommand(folder, drainer -> drainer.drain("shop/web:80", "new disk", Owner.OPERATOR));
     resident.refresh();
     assertThat(resident.services().get(0).unmaskedReason())
         .returns(Reason.Code.DRAINED, Reason::code)
@@ -570,7 +593,8 @@ class LocalServicesTest {
          "Check": {"Interval": "500ms", %s}}""";
     node.registrar()
         .register(
-            body(check.formatted("a", 1, "v1", "\"GRPC\": \"db:1/x\", \"GRPCUseTLS\": true")));
+            body(check.formatted("a", 1, "v1", "\"GRPC\": \"db:1/x\", \"GRPCUseTLS\": true")),
+            Owner.TRUSTED);
     node.registrar().addCheck("", ttl("disk", Duration.ofDays(2), Duration.ZERO), Owner.TRUSTED);
     node.registrar()
         .register(
@@ -579,7 +603,8 @@ class LocalServicesTest {
                     "b",
                     2,
                     "x".repeat(600),
-                    "\"HTTP\": \"http://db/\", \"Header\": {\"A\": [\"b\"]}")));
+                    "\"HTTP\": \"http://db/\", \"Header\": {\"A\": [\"b\"]}")),
+            Owner.TRUSTED);
     List<LocalService> all = node.services().stream().map(ServiceState::service).toList();
     assertThat(open(folder).services()).extracting(ServiceState::service).isEqualTo(all);
 
@@ -606,7 +631,7 @@ class LocalServicesTest {
             """
             {"Name": "a", "Checks": [{"Interval": "1s", "TCP": "a:1"},
                                      {"Interval": "1s", "UDP": "a:1"}]}""");
-    open(folder).registrar().register(service);
+    open(folder).registrar().register(service, Owner.TRUSTED);
     assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
     Path file = folder.resolve(".serf-handler/registrations.json");
     JsonObject saved =
@@ -625,7 +650,7 @@ class LocalServicesTest {
   void anEarlierVersionFindsNoUrlThatItRejects(@TempDir Path folder) throws Exception {
     LocalService service =
         body("{\"Name\": \"a\", \"Check\": {\"Interval\": \"1s\", \"HTTP\": \"http://a/?q={b}\"}}");
-    open(folder).registrar().register(service);
+    open(folder).registrar().register(service, Owner.TRUSTED);
     assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
     String file = Files.readString(folder.resolve(".serf-handler/registrations.json"));
     JsonValue saved = JsonValue.parse(file).asArray().elements().get(0);
@@ -647,7 +672,7 @@ class LocalServicesTest {
 
   @Test
   void failsAfterThreeFailuresAndReturnsAfterTwoSuccesses() {
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     StringBuilder statuses = new StringBuilder();
     for (char result : "+--+----+-++".toCharArray()) {
       clock.advance(Duration.ofSeconds(1));
@@ -659,7 +684,7 @@ class LocalServicesTest {
 
   @Test
   void countsTheFirstResultAtOnce() {
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     assertThat(only().status()).isEqualTo(PENDING);
     run(CheckResult.of(CRITICAL, "no\u0007"));
     assertThat(only().status()).isEqualTo(CRITICAL);
@@ -668,7 +693,7 @@ class LocalServicesTest {
 
   @Test
   void keepsTheStateWhileACheckCannotRun() {
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     run(CheckResult.of(PASSING, "200 OK"));
     for (int i = 0; i < 5; i++) {
       clock.advance(Duration.ofSeconds(1));
@@ -683,7 +708,7 @@ class LocalServicesTest {
 
   @Test
   void aCheckThatHasNeverRunDoesNotPass() {
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     assertThat(plan(EMPTY)).doesNotContainKey("svc");
     run(CheckResult.problem("cannot start ok"));
     assertThat(only().status()).isEqualTo(CRITICAL);
@@ -709,7 +734,7 @@ class LocalServicesTest {
   @Test
   void spreadsTheFirstRunsAndKeepsThemApart() {
     for (int i = 0; i < 20; i++) {
-      services.registrar().register(web(8000 + i, http(i)));
+      services.registrar().register(web(8000 + i, http(i)), Owner.TRUSTED);
     }
     for (int i = 0; i < 3; i++) {
       List<Integer> runs = new ArrayList<>();
@@ -723,9 +748,9 @@ class LocalServicesTest {
 
   @Test
   void takesReportsOfTheServiceItselfAndFailsWithoutThem() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(services.registrar().report("ttl", PASSING, "fine")).isTrue();
-    assertThat(services.registrar().report("other", PASSING, "")).isFalse();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl", PASSING, "fine", Owner.TRUSTED)).isTrue();
+    assertThat(services.registrar().report("other", PASSING, "", Owner.TRUSTED)).isFalse();
     clock.advance(TTL.minusSeconds(1));
     assertThat(services.checkLoop().start()).isEmpty();
     assertThat(only().status()).isEqualTo(PASSING);
@@ -733,10 +758,10 @@ class LocalServicesTest {
     assertThat(services.checkLoop().start()).isEmpty();
     assertThat(only().status()).isEqualTo(CRITICAL);
     assertThat(only().reason()).isEqualTo("no report for 30s");
-    assertThat(services.registrar().report("ttl", PASSING, "back")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "back", Owner.TRUSTED)).isTrue();
     assertThat(only().status()).isEqualTo(PASSING);
-    services.registrar().register(web(8081, http(1)));
-    assertThatThrownBy(() -> services.registrar().report("http1", PASSING, ""))
+    services.registrar().register(web(8081, http(1)), Owner.TRUSTED);
+    assertThatThrownBy(() -> services.registrar().report("http1", PASSING, "", Owner.TRUSTED))
         .hasMessageContaining("does not have associated TTL");
   }
 
@@ -746,8 +771,8 @@ class LocalServicesTest {
    */
   @Test
   void aPauseOfTheMachineIsNoMissingReport() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     clock.advance(TTL.minusSeconds(1));
     for (int i = 0; i < 3; i++) {
       assertThat(services.checkLoop().remaining()).isPositive();
@@ -767,11 +792,12 @@ class LocalServicesTest {
 
   @Test
   void suspendsATtlUntilAReportOrUntilTheApiOpensButNotForever() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
     assertThat(services.registrar().suspendTtl("other", PASSING)).isFalse();
     List<Runnable> ends =
         List.of(
-            () -> assertThat(services.registrar().report("ttl", PASSING, "")).isTrue(),
+            () ->
+                assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue(),
             services.registrar()::startAcceptingReports,
             () -> clock.advance(Duration.ofHours(23).minus(TTL)));
     for (Runnable end : ends) {
@@ -790,8 +816,8 @@ class LocalServicesTest {
   @Test
   void awaitsReportsOnlyWhenTheyCanArrive(@TempDir Path folder) {
     LocalServices first = open(folder);
-    first.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(first.registrar().report("ttl", PASSING, "")).isTrue();
+    first.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(first.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     LocalServices next = open(folder);
     next.adopt(new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080")));
     clock.advance(TTL.plusSeconds(20));
@@ -808,7 +834,7 @@ class LocalServicesTest {
 
   @Test
   void deregistersServicesThatFailForTooLong() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))), Owner.TRUSTED);
     services.configure(
         List.of(service("a", "shop", 9, true, ttl("other", TTL, Duration.ofMinutes(1)))));
     clock.advance(TTL);
@@ -833,7 +859,7 @@ class LocalServicesTest {
   @Test
   void givesTheReasonWhyAServiceIsNotAnnounced() {
     services.configure(List.of(service("a", "", 8080, true)));
-    services.registrar().register(service("b", "shop", 8081, false));
+    services.registrar().register(service("b", "shop", 8081, false), Owner.TRUSTED);
     assertThat(services.services())
         .extracting(ServiceState::reason)
         .containsExactly("not announced: this node has no product", "");
@@ -850,11 +876,13 @@ class LocalServicesTest {
   void aWorkingServiceReplacesFailedOnesIfThereIsNoSpace() {
     ServiceTags tags = EMPTY;
     for (int port = 10_000; port < 10_030; port++) {
-      services.registrar().register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
-      assertThat(services.registrar().report("ttl" + port, PASSING, "")).isTrue();
+      services
+          .registrar()
+          .register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)), Owner.TRUSTED);
+      assertThat(services.registrar().report("ttl" + port, PASSING, "", Owner.TRUSTED)).isTrue();
       tags = services.next(tags);
       assertThat(tags.services("shop/web:" + port)).noneMatch(ServiceRegistration::down).hasSize(1);
-      assertThat(services.registrar().report("ttl" + port, CRITICAL, "")).isTrue();
+      assertThat(services.registrar().report("ttl" + port, CRITICAL, "", Owner.TRUSTED)).isTrue();
       tags = services.next(tags);
     }
     assertThat(services.next(tags)).isEqualTo(tags);
@@ -913,7 +941,7 @@ class LocalServicesTest {
   @Test
   void theProductOfADeregisteredServiceStays() {
     services.configure(List.of());
-    services.registrar().register(service("pay", "billing", 80, false));
+    services.registrar().register(service("pay", "billing", 80, false), Owner.TRUSTED);
     ServiceTags tags = services.next(EMPTY);
     services.configure(List.of());
     assertThat(services.plan(tags).tags()).isEqualTo(tags);
@@ -935,7 +963,7 @@ class LocalServicesTest {
     LocalServices node = open(folder);
     node.configure(List.of(configured(80), configured(90)));
     ServiceTags before = node.next(EMPTY);
-    node.drainer().drain("shop/web:80", "disk");
+    node.drainer().drain("shop/web:80", "disk", Owner.OPERATOR);
     ServiceTags drained = node.next(before);
     assertThat(drained.all()).containsEntry("down", "shop/web:80");
     node = isRestarted ? open(folder) : node;
@@ -959,18 +987,20 @@ class LocalServicesTest {
         .register(
             body(
                 """
-            {"Name": "proxy", "Port": 81, "Check": {"AliasService": "web"}}"""));
+            {"Name": "proxy", "Port": 81, "Check": {"AliasService": "web"}}"""),
+            Owner.TRUSTED);
     assertThat(aliasOf(node)).isEqualTo("CRITICAL this node has no service with the ID web");
-    node.registrar().register(service("web", "shop", 80, false, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(node.registrar().report("ttl", PASSING, "")).isTrue();
+    node.registrar()
+        .register(service("web", "shop", 80, false, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(node.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(aliasOf(node)).isEqualTo("PASSING ");
-    assertThat(node.registrar().report("ttl", CRITICAL, "no disk")).isTrue();
+    assertThat(node.registrar().report("ttl", CRITICAL, "no disk", Owner.TRUSTED)).isTrue();
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: no disk");
     assertThat(open(folder).service("proxy"))
         .map(ServiceState::service)
         .isEqualTo(node.service("proxy").map(ServiceState::service));
-    assertThat(node.registrar().report("ttl", PASSING, "")).isTrue();
-    node.drainer().drain("shop/web");
+    assertThat(node.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
+    node.drainer().drain("shop/web", "", Owner.OPERATOR);
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web is drained");
     node.drainer().undrain("shop/web");
     assertThat(aliasOf(node)).isEqualTo("PASSING ");
@@ -983,12 +1013,12 @@ class LocalServicesTest {
   @Test
   void anAliasReturnsAtOnceAfterEachOfManyDeployments(@TempDir Path folder) {
     LocalServices node = open(folder);
-    node.registrar().register(service("web", "shop", 80, false));
+    node.registrar().register(service("web", "shop", 80, false), Owner.TRUSTED);
     String json = "{'Name': '%s', 'Port': %s, 'Check': {'AliasService': '%s'}}".replace('\'', '"');
-    node.registrar().register(body(json.formatted("proxy", 81, "web")));
-    node.registrar().register(body(json.formatted("log", 82, "proxy")));
+    node.registrar().register(body(json.formatted("proxy", 81, "web")), Owner.TRUSTED);
+    node.registrar().register(body(json.formatted("log", 82, "proxy")), Owner.TRUSTED);
     for (int i = 0; i < 3; i++) {
-      node.drainer().drain("shop/web");
+      node.drainer().drain("shop/web", "", Owner.OPERATOR);
       assertThat(tagsAfter(node, Duration.ofSeconds(1)))
           .containsEntry("down", "shop/web:80,shop/proxy:81,shop/log:82");
       node.drainer().undrain("shop/web");
@@ -1020,8 +1050,8 @@ class LocalServicesTest {
     node.adopt(EMPTY);
     String web = "{'Name': 'web', 'Port': 80, 'Check': {'TCP': 'localhost:80', 'Interval': '10s'}}";
     String proxy = "{'Name': 'proxy', 'Port': 81, 'Check': {'AliasService': 'web'}}";
-    node.registrar().register(body(web.replace('\'', '"')));
-    node.registrar().register(body(proxy.replace('\'', '"')));
+    node.registrar().register(body(web.replace('\'', '"')), Owner.TRUSTED);
+    node.registrar().register(body(proxy.replace('\'', '"')), Owner.TRUSTED);
     node.checkLoop()
         .start()
         .forEach(check -> node.checkLoop().finish(check, CheckResult.of(PASSING, "")));
@@ -1046,11 +1076,15 @@ class LocalServicesTest {
   @Test
   void mutualAliasesMirrorTheOtherChecks() {
     String json = "{'ID': '%s', 'Name': '%s', 'Port': 80, 'Checks': [{'AliasService': '%s'}%s]}";
-    services.registrar().register(body(json.formatted("a", "a", "b", "").replace('\'', '"')));
     services
         .registrar()
-        .register(body(json.formatted("b", "b", "a", ", {'TTL': '9s'}").replace('\'', '"')));
-    assertThat(services.registrar().report("service:b:2", PASSING, "")).isTrue();
+        .register(body(json.formatted("a", "a", "b", "").replace('\'', '"')), Owner.TRUSTED);
+    services
+        .registrar()
+        .register(
+            body(json.formatted("b", "b", "a", ", {'TTL': '9s'}").replace('\'', '"')),
+            Owner.TRUSTED);
+    assertThat(services.registrar().report("service:b:2", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(services.checkLoop().start()).isEmpty();
     assertThat(services.checkLoop().start()).isEmpty();
     assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
@@ -1059,13 +1093,13 @@ class LocalServicesTest {
   /** Consul's manual shows an alias as a node check. */
   @Test
   void aNodeCheckCanMirrorAService() {
-    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
-    services.registrar().register(web(81));
+    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    services.registrar().register(web(81), Owner.TRUSTED);
     services
         .registrar()
         .addCheck("", Services.check("alias", CheckKind.ALIAS, "web-80"), Owner.TRUSTED);
     for (HealthStatus status : List.of(CRITICAL, PASSING)) {
-      assertThat(services.registrar().report("ttl", status, "")).isTrue();
+      assertThat(services.registrar().report("ttl", status, "", Owner.TRUSTED)).isTrue();
       assertThat(services.checkLoop().start()).isEmpty();
       assertThat(services.services()).extracting(ServiceState::status).containsOnly(status);
     }
@@ -1075,7 +1109,7 @@ class LocalServicesTest {
   @Test
   void doesNotMoveTheDrainOfAServiceThatOthersAnnounce() {
     services.adopt(EMPTY.with("products", "shop").with("svc", "shop/web:80"));
-    services.drainer().drain("shop/web:80");
+    services.drainer().drain("shop/web:80", "", Owner.OPERATOR);
     services.registrar().register(service("mine", "shop", 80, false), Owner.ANYBODY);
     services.registrar().register(service("mine", "shop", 81, false), Owner.ANYBODY);
     assertThat(services.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
@@ -1087,8 +1121,8 @@ class LocalServicesTest {
   @Test
   void namesChecksThatTheSettingsReplaceByNone() {
     services.adopt(EMPTY.with("products", "shop"));
-    services.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
-    services.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)));
+    services.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.TRUSTED);
+    services.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)), Owner.TRUSTED);
     assertThat(services.warnings().withIgnoredChecks()).isEmpty();
     services.configure(List.of(configured(80)));
     assertThat(services.warnings().withIgnoredChecks())
@@ -1120,18 +1154,18 @@ class LocalServicesTest {
         new ServiceTags(
             Map.of("products", "shop", "svc", "shop/web:8080,shop/web:8081", "down", "shop/web"));
     services.adopt(present);
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     assertThat(only().status()).isEqualTo(CRITICAL);
     assertThat(plan(present)).isEqualTo(present.all());
-    services.drainer().drain("web:8081");
-    services.registrar().register(web(8081, http(2)));
+    services.drainer().drain("web:8081", "", Owner.OPERATOR);
+    services.registrar().register(web(8081, http(2)), Owner.TRUSTED);
     assertThat(services.services().get(1).status()).isEqualTo(PASSING);
   }
 
   @Test
   void aCheckWithoutAResultDoesNotTakeTheStateThatAnotherOneCaused() {
     services.adopt(EMPTY);
-    services.registrar().register(web(8080, http(1), http(2)));
+    services.registrar().register(web(8080, http(1), http(2)), Owner.TRUSTED);
     services.adopt(
         new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080", "down", "shop/web")));
     assertThat(services.checks()).extracting(CheckState::status).containsOnly(PENDING);
@@ -1140,9 +1174,9 @@ class LocalServicesTest {
   @Test
   void keepsTheTimesOfAnnouncedStatesAcrossRestarts(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
-    first.registrar().register(web(8080, http(1)));
-    first.registrar().register(web(8081, http(2)));
-    first.registrar().register(web(8082));
+    first.registrar().register(web(8080, http(1)), Owner.TRUSTED);
+    first.registrar().register(web(8081, http(2)), Owner.TRUSTED);
+    first.registrar().register(web(8082), Owner.TRUSTED);
     finish(first, PASSING);
     clock.advance(Duration.ofMinutes(1));
     first
@@ -1190,9 +1224,12 @@ class LocalServicesTest {
   void keepsWhatWasReportedForEachCheckAcrossARestart(
       HealthStatus one, HealthStatus other, @TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), ttl("b", TTL, Duration.ZERO)));
-    assertThat(first.registrar().report("a", one, "first")).isTrue();
-    assertThat(first.registrar().report("b", other, "second")).isTrue();
+    first
+        .registrar()
+        .register(
+            web(80, ttl("a", TTL, Duration.ZERO), ttl("b", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(first.registrar().report("a", one, "first", Owner.TRUSTED)).isTrue();
+    assertThat(first.registrar().report("b", other, "second", Owner.TRUSTED)).isTrue();
     ServiceTags announced = first.next(EMPTY);
     LocalServices second = restarted(first, announced, folder);
     assertThat(results(second)).containsExactly("a " + one + " first", "b " + other + " second");
@@ -1202,11 +1239,11 @@ class LocalServicesTest {
   @Test
   void aFailureInMaintenanceAppliesAfterARestart(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
-    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.TRUSTED);
+    assertThat(first.registrar().report("a", PASSING, "", Owner.TRUSTED)).isTrue();
     ServiceTags working = first.next(EMPTY);
-    first.drainer().drain("shop/web");
-    assertThat(first.registrar().report("a", CRITICAL, "no database")).isTrue();
+    first.drainer().drain("shop/web", "", Owner.OPERATOR);
+    assertThat(first.registrar().report("a", CRITICAL, "no database", Owner.TRUSTED)).isTrue();
     ServiceTags drained = first.next(working);
     LocalServices second = restarted(first, drained, folder);
     second.drainer().undrain("shop/web");
@@ -1217,16 +1254,16 @@ class LocalServicesTest {
   @Test
   void aFailureOfTheNodeAppliesAfterARestart(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80));
-    first.registrar().register(web(81, ttl("a", TTL, Duration.ZERO)));
+    first.registrar().register(web(80), Owner.TRUSTED);
+    first.registrar().register(web(81, ttl("a", TTL, Duration.ZERO)), Owner.TRUSTED);
     first.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
-    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    assertThat(first.registrar().report("a", PASSING, "", Owner.TRUSTED)).isTrue();
     ServiceTags working = first.next(EMPTY);
-    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    assertThat(first.registrar().report("disk", CRITICAL, "full", Owner.TRUSTED)).isTrue();
     ServiceTags failed = first.next(working);
     LocalServices second = restarted(first, failed, folder);
     assertThat(second.next(failed).inRotation()).isEmpty();
-    assertThat(second.registrar().report("disk", PASSING, "")).isTrue();
+    assertThat(second.registrar().report("disk", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(second.next(failed).inRotation()).hasSize(2);
   }
 
@@ -1238,7 +1275,7 @@ class LocalServicesTest {
   void aFailedNodeCheckAppliesUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
       throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80));
+    first.registrar().register(web(80), Owner.TRUSTED);
     ServiceTags working = first.next(EMPTY);
     first.registrar().addCheck("", http(1), Owner.TRUSTED);
     finish(first, CRITICAL);
@@ -1258,12 +1295,12 @@ class LocalServicesTest {
   @Test
   void aFailureOfTheNodeIsNoneOfItsServicesAfterARestart(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80, http(1), ttl("a", TTL, Duration.ZERO)));
+    first.registrar().register(web(80, http(1), ttl("a", TTL, Duration.ZERO)), Owner.TRUSTED);
     finish(first, PASSING);
-    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    assertThat(first.registrar().report("a", PASSING, "", Owner.TRUSTED)).isTrue();
     ServiceTags working = first.next(EMPTY);
     first.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
-    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    assertThat(first.registrar().report("disk", CRITICAL, "full", Owner.TRUSTED)).isTrue();
     ServiceTags failed = first.next(working);
     Files.delete(folder.resolve(".serf-handler/node-checks.json"));
     LocalServices second = restarted(first, failed, folder);
@@ -1277,9 +1314,9 @@ class LocalServicesTest {
       HealthStatus reported, int seconds, HealthStatus next, @TempDir Path folder)
       throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), http(1)));
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), http(1)), Owner.TRUSTED);
     finish(first, PASSING);
-    assertThat(first.registrar().report("a", reported, "")).isTrue();
+    assertThat(first.registrar().report("a", reported, "", Owner.TRUSTED)).isTrue();
     assertThat(first.next(EMPTY).entries("svc")).hasSize(1);
     LocalServices second = restarted(first, EMPTY, folder, Duration.ofSeconds(seconds));
     assertThat(second.checks()).extracting(CheckState::status).containsExactly(next, PENDING);
@@ -1289,7 +1326,7 @@ class LocalServicesTest {
   @Test
   void anOldSuccessInTheFileBringsNoFailedServiceBack(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80, http(1)));
+    first.registrar().register(web(80, http(1)), Owner.TRUSTED);
     finish(first, PASSING);
     ServiceTags failed = first.next(EMPTY).with("down", "shop/web:80");
     assertThat(restarted(first, failed, folder).next(failed).inRotation()).isEmpty();
@@ -1302,7 +1339,7 @@ class LocalServicesTest {
   @Test
   void awaitsTheFirstResultAfterAStartOfTheMachine(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
-    first.registrar().register(web(8080, http(1)));
+    first.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     finish(first, PASSING);
     ServiceTags announced = first.next(EMPTY);
     String status = first.status(/* hasValues= */ false);
@@ -1329,9 +1366,11 @@ class LocalServicesTest {
         "{\"Name\":\"web\",\"Port\":8080,\"Check\":{\"TTL\":\"30s\",\"Status\":\"%s\"}}"
             .formatted(registered.word());
     LocalServices first = open(folder);
-    first.registrar().register(RegistrationBody.of(body.getBytes(UTF_8)).service("shop", null));
+    first
+        .registrar()
+        .register(RegistrationBody.of(body.getBytes(UTF_8)).service("shop", null), Owner.TRUSTED);
     assertThat(first.services().get(0).status()).isEqualTo(registered);
-    assertThat(first.registrar().report("service:web", last, "")).isTrue();
+    assertThat(first.registrar().report("service:web", last, "", Owner.TRUSTED)).isTrue();
 
     LocalServices second = open(folder);
     second.adopt(first.plan(EMPTY).tags());
@@ -1354,11 +1393,11 @@ class LocalServicesTest {
 
   @Test
   void aRegisteredServiceReturnsAtOnceHoweverOftenItFails() {
-    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
     for (int i = 0; i < 3; i++) {
-      assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+      assertThat(services.registrar().report("ttl", CRITICAL, "", Owner.TRUSTED)).isTrue();
       assertThat(plan(EMPTY)).containsKey("down");
-      assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+      assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
       assertThat(plan(EMPTY)).doesNotContainKey("down");
     }
   }
@@ -1367,10 +1406,10 @@ class LocalServicesTest {
   void aServiceThatRegistersAgainAfterItsEndHasNotStarted(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       for (CheckSpec check : List.of(ttl("ttl", TTL, Duration.ZERO), http(1))) {
-        services.registrar().register(web(80));
+        services.registrar().register(web(80), Owner.TRUSTED);
         ServiceTags announced = services.next(EMPTY);
         assertThat(services.registrar().deregister("web-80")).isTrue();
-        services.registrar().register(web(80, check));
+        services.registrar().register(web(80, check), Owner.TRUSTED);
         boolean unused = services.hasRecordChanged();
         assertThat(told.all()).singleElement().matches(ServiceRegistration::starting);
         assertThat(services.next(announced).inRotation()).isEmpty();
@@ -1380,10 +1419,13 @@ class LocalServicesTest {
 
   @Test
   void aTtlCheckThatRegistersAgainKeepsItsStatus() {
-    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
     assertThat(only().reason()).isEqualTo("no report yet");
-    assertThat(services.registrar().report("ttl", HealthStatus.WARNING, "slow")).isTrue();
-    services.registrar().register(web(80, ttl("ttl", Duration.ofHours(2), Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", HealthStatus.WARNING, "slow", Owner.TRUSTED))
+        .isTrue();
+    services
+        .registrar()
+        .register(web(80, ttl("ttl", Duration.ofHours(2), Duration.ZERO)), Owner.TRUSTED);
     assertThat(only().reason()).isEqualTo("slow");
   }
 
@@ -1395,9 +1437,11 @@ class LocalServicesTest {
         .register(
             body(
                 "{'Name':'a;b `c`/ä','ID':'x y','Port':80,'Check':{'TTL':'9s','Status':'passing'}}"
-                    .replace('\'', '"')));
+                    .replace('\'', '"')),
+            Owner.TRUSTED);
     LocalServices node = open(folder);
-    assertThat(node.registrar().report("service:x y", HealthStatus.WARNING, "slow")).isTrue();
+    assertThat(node.registrar().report("service:x y", HealthStatus.WARNING, "slow", Owner.TRUSTED))
+        .isTrue();
     try (ServiceRecordFixture told = new ServiceRecordFixture(node, folder)) {
       assertThat(node.next(EMPTY).all().get("svc")).matches("shop/a-b-c-[0-9a-f]{10}:80");
       Listing.Entry entry = told.all().get(0).metadata().listing().entries().get(0);
@@ -1414,7 +1458,8 @@ class LocalServicesTest {
             .registrar()
             .register(
                 new LocalService(
-                    id, "shop", "job", 0, null, List.of(id), Map.of(), List.of(), false));
+                    id, "shop", "job", 0, null, List.of(id), Map.of(), List.of(), false),
+                Owner.TRUSTED);
       }
       assertThat(plan(EMPTY)).containsEntry("svc", "shop/job");
       assertThat(told.all().get(0).metadata().listing().entries())
@@ -1427,7 +1472,7 @@ class LocalServicesTest {
   void onlyMaintenanceThroughTheApiPreventsFailOpen(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       ServiceTags present = EMPTY.with("svc", "shop/db:1");
-      services.registrar().register(web(80));
+      services.registrar().register(web(80), Owner.TRUSTED);
       for (Owner by : List.of(Owner.OPERATOR, Owner.TRUSTED)) {
         services.drainer().drain(LocalServices.ALL, "", by);
         present = services.next(present);
@@ -1443,7 +1488,9 @@ class LocalServicesTest {
   void announcesAServiceWhenItsHostNameHasAnAddress(@TempDir Path folder) {
     open(folder)
         .registrar()
-        .register(body("{\"Name\":\"db\",\"Port\":1,\"Address\":\"db.example\"}").unresolved());
+        .register(
+            body("{\"Name\":\"db\",\"Port\":1,\"Address\":\"db.example\"}").unresolved(),
+            Owner.TRUSTED);
     LocalServices node = open(folder);
     assertThat(node.next(EMPTY).all()).doesNotContainKey("svc");
     node.registrar().move("db", "db.example", null, moved -> true);
@@ -1455,12 +1502,12 @@ class LocalServicesTest {
     services.configure(
         List.of(
             service("web", "shop", 8080, true, ttl("ttl", Duration.ofHours(1), Duration.ZERO))));
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     List<Long> delays = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+      assertThat(services.registrar().report("ttl", CRITICAL, "", Owner.TRUSTED)).isTrue();
       assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
-      assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+      assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
       boolean isUp = !plan(EMPTY).containsKey("down");
       delays.add(isUp ? 0 : Duration.ofNanos(services.planIn()).toSeconds());
       clock.advance(Duration.ofSeconds(delays.get(i)));
@@ -1468,9 +1515,9 @@ class LocalServicesTest {
     }
     assertThat(delays).containsExactly(0L, 10L, 20L, 40L, 80L, 160L, 300L, 300L);
     clock.advance(Duration.ofMinutes(10));
-    assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).containsKey("down");
-    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "", Owner.TRUSTED)).isTrue();
     assertThat(plan(EMPTY)).doesNotContainKey("down");
   }
 
@@ -1480,10 +1527,10 @@ class LocalServicesTest {
   void returnsAtOnceAfterEachOfManyDeployments(int before, int after, @TempDir Path folder) {
     LocalServices resident = open(folder);
     LocalServices command = open(folder);
-    resident.registrar().register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     finish(resident, PASSING);
     for (int i = 0; i < 5; i++) {
-      command.drainer().drain("shop/web");
+      command.drainer().drain("shop/web", "", Owner.OPERATOR);
       resident.refresh();
       runEachSecond(resident, CRITICAL, before);
       command.drainer().undrain("shop/web");
@@ -1514,16 +1561,16 @@ class LocalServicesTest {
   @Test
   void drainsOneServiceOrAll() {
     services.adopt(EMPTY);
-    services.registrar().register(web(8080));
+    services.registrar().register(web(8080), Owner.TRUSTED);
     clock.advance(Duration.ofSeconds(5));
-    services.drainer().drain("web:8080");
+    services.drainer().drain("web:8080", "", Owner.OPERATOR);
     assertThat(only().drained()).isTrue();
     assertThat(only().unmaskedReason())
         .isEqualTo(Reason.since(Reason.Code.DRAINED, only().since(), ""));
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
     services.drainer().undrain("shop/web");
     assertThat(only().drained()).isFalse();
-    services.drainer().drain(LocalServices.ALL);
+    services.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
     assertThat(only().drained()).isTrue();
     services.drainer().undrain(LocalServices.ALL);
     assertThat(only().drained()).isFalse();
@@ -1544,8 +1591,9 @@ class LocalServicesTest {
                 List.of(),
                 Map.of(),
                 List.of(),
-                false));
-    services.drainer().drain("shop/web:10.9.0.1:8080");
+                false),
+            Owner.TRUSTED);
+    services.drainer().drain("shop/web:10.9.0.1:8080", "", Owner.OPERATOR);
     assertThat(only().drained()).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:10.9.0.1:8080");
   }
@@ -1553,10 +1601,10 @@ class LocalServicesTest {
   @Test
   void endingTheDrainOfAllKeepsThoseOfSingleServices() {
     services.adopt(EMPTY);
-    services.registrar().register(web(8080));
-    services.registrar().register(web(8081));
-    services.drainer().drain("shop/web:8080");
-    services.drainer().drain(LocalServices.ALL);
+    services.registrar().register(web(8080), Owner.TRUSTED);
+    services.registrar().register(web(8081), Owner.TRUSTED);
+    services.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
+    services.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
     services.drainer().undrain(LocalServices.ALL);
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, false);
     services.drainer().undrainAll();
@@ -1571,12 +1619,12 @@ class LocalServicesTest {
   @CsvSource({"shop/web:8080, false", "shop/web, true", "*, true"})
   void deregistrationEndsTheDrainOfThisPort(String drained, boolean stays) {
     services.adopt(EMPTY);
-    services.registrar().register(web(8080));
-    services.drainer().drain(drained);
-    services.drainer().drain("shop/web:8081");
+    services.registrar().register(web(8080), Owner.TRUSTED);
+    services.drainer().drain(drained, "", Owner.OPERATOR);
+    services.drainer().drain("shop/web:8081", "", Owner.OPERATOR);
     assertThat(services.registrar().deregister("web-8080")).isTrue();
-    services.registrar().register(web(8080));
-    services.registrar().register(web(8081));
+    services.registrar().register(web(8080), Owner.TRUSTED);
+    services.registrar().register(web(8081), Owner.TRUSTED);
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(stays, true);
   }
 
@@ -1584,13 +1632,13 @@ class LocalServicesTest {
   @Test
   void aDrainedServiceThatRestartsReturnsAfterASuccessfulCheck() {
     services.adopt(EMPTY);
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     run(CheckResult.of(PASSING, ""));
-    services.drainer().drain("shop/web:8080");
+    services.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
     ServiceTags drained = services.next(EMPTY);
     assertThat(drained.all()).containsEntry("down", "shop/web:8080");
     assertThat(services.registrar().deregister("web-8080")).isTrue();
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     assertThat(only().status()).isEqualTo(PENDING);
     clock.advance(Duration.ofSeconds(1));
     run(CheckResult.of(PASSING, ""));
@@ -1601,8 +1649,8 @@ class LocalServicesTest {
   void deregistrationKeepsTheDrainOfAServiceOfTheSettings() {
     services.adopt(EMPTY);
     services.configure(List.of(service("settings", "shop", 8080, true)));
-    services.registrar().register(service("api", "shop", 8080, false));
-    services.drainer().drain("shop/web:8080");
+    services.registrar().register(service("api", "shop", 8080, false), Owner.TRUSTED);
+    services.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
     assertThat(services.registrar().deregister("api")).isTrue();
     assertThat(only().drained()).isTrue();
   }
@@ -1612,8 +1660,10 @@ class LocalServicesTest {
   void aDrainThatCannotBeWrittenFails(@TempDir Path folder) throws IOException {
     Files.createDirectories(folder.resolve(".serf-handler/drained.json"));
     LocalServices command = open(folder);
-    command.registrar().register(web(8080));
-    assertThat(Registries.unsaved(command, () -> command.drainer().drain("shop/web")))
+    command.registrar().register(web(8080), Owner.TRUSTED);
+    assertThat(
+            Registries.unsaved(
+                command, () -> command.drainer().drain("shop/web", "", Owner.OPERATOR)))
         .contains("cannot write");
     // A full disk must not keep a node in rotation.
     assertThat(command.services()).allMatch(ServiceState::drained);
@@ -1631,7 +1681,7 @@ class LocalServicesTest {
                   IntStream.range(0, 50)
                       .forEach(
                           i -> {
-                            command.drainer().drain("shop/" + name + i);
+                            command.drainer().drain("shop/" + name + i, "", Owner.OPERATOR);
                             command.save();
                           })));
     }
@@ -1653,7 +1703,7 @@ class LocalServicesTest {
                 "down",
                 "shop/web:8080,shop/db:1"));
     services.adopt(present);
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     assertThat(plan(present)).isEqualTo(present.all());
     for (int i = 0; i < CheckSpec.DEFAULT_RISE; i++) {
       run(CheckResult.of(PASSING, "200 OK"));
@@ -1666,11 +1716,11 @@ class LocalServicesTest {
   void keepsRegistrationsAndDrainedServices(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
     LocalService service = web(8080, ttl("ttl", TTL, Duration.ofMinutes(5)), http(1));
-    first.registrar().register(service);
-    first.registrar().register(web(8081));
+    first.registrar().register(service, Owner.TRUSTED);
+    first.registrar().register(web(8081), Owner.TRUSTED);
     first.configure(List.of(service("a", "shop", 9, true)));
     assertThat(first.registrar().deregister("web-8081")).isTrue();
-    first.drainer().drain("shop/web");
+    first.drainer().drain("shop/web", "", Owner.OPERATOR);
     first.save();
     Path file = folder.resolve(".serf-handler/registrations.json");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -1687,10 +1737,10 @@ class LocalServicesTest {
   @Test
   void ignoresOnlySavedEntriesThatAreNotValid(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
-    first.registrar().register(web(8080));
-    first.registrar().register(web(8081));
-    first.drainer().drain("shop/web:8081");
-    first.drainer().drain("shop/db");
+    first.registrar().register(web(8080), Owner.TRUSTED);
+    first.registrar().register(web(8081), Owner.TRUSTED);
+    first.drainer().drain("shop/web:8081", "", Owner.OPERATOR);
+    first.drainer().drain("shop/db", "", Owner.OPERATOR);
     first.save();
     Path own = folder.resolve(".serf-handler");
     for (String name : List.of("registrations.json", "drained.json")) {
@@ -1710,9 +1760,9 @@ class LocalServicesTest {
   void writesAgainWhatSomebodyHasRemoved(@TempDir Path folder) throws IOException {
     Path conf = folder.resolve("conf");
     LocalServices first = open(conf);
-    first.registrar().register(web(8080));
-    first.registrar().register(web(8081));
-    first.drainer().drain("shop/web:8080", "new disk");
+    first.registrar().register(web(8080), Owner.TRUSTED);
+    first.registrar().register(web(8081), Owner.TRUSTED);
+    first.drainer().drain("shop/web:8080", "new disk", Owner.OPERATOR);
     first.save();
     Files.move(conf, folder.resolve("removed"));
     first.refresh();
@@ -1736,8 +1786,8 @@ class LocalServicesTest {
   void keepsDrainedServicesWhileNothingCanBeWritten(@TempDir Path folder) throws IOException {
     Path conf = folder.resolve("conf");
     LocalServices node = open(conf);
-    node.registrar().register(web(8080));
-    node.drainer().drain("shop/web");
+    node.registrar().register(web(8080), Owner.TRUSTED);
+    node.drainer().drain("shop/web", "", Owner.OPERATOR);
     node.save();
     Files.move(conf, folder.resolve("removed"));
     Path obstacle = Files.createFile(conf);
@@ -1753,8 +1803,8 @@ class LocalServicesTest {
   @Test
   void repairsADamagedFileWithoutAnotherEvent(@TempDir Path folder) throws IOException {
     LocalServices node = open(folder);
-    node.registrar().register(web(8080));
-    node.drainer().drain("shop/web:8080");
+    node.registrar().register(web(8080), Owner.TRUSTED);
+    node.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
     node.save();
     Path file = Files.writeString(folder.resolve(".serf-handler/drained.json"), "junk");
     Reactions tasks = new Reactions(() -> 0, () -> {});
@@ -1767,14 +1817,14 @@ class LocalServicesTest {
   @Test
   void aDamagedFileBringsNoDrainedServiceBack(@TempDir Path folder) throws IOException {
     LocalServices node = open(folder);
-    node.registrar().register(web(8080));
-    node.registrar().register(web(8081));
-    node.drainer().drain("shop/web:8080");
+    node.registrar().register(web(8080), Owner.TRUSTED);
+    node.registrar().register(web(8081), Owner.TRUSTED);
+    node.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
     node.save();
     Files.writeString(folder.resolve(".serf-handler/drained.json"), "{\"shop/w");
     node.refresh();
     assertThat(node.services()).filteredOn(ServiceState::drained).hasSize(1);
-    node.drainer().drain("shop/web:8081");
+    node.drainer().drain("shop/web:8081", "", Owner.OPERATOR);
     assertThat(open(folder).services()).allMatch(ServiceState::drained);
   }
 
@@ -1783,7 +1833,7 @@ class LocalServicesTest {
     Path own = Files.createDirectory(folder.resolve(".serf-handler"));
     Path announced = Files.createDirectory(own.resolve("announced.json"));
     LocalServices first = open(folder);
-    first.registrar().register(web(8080));
+    first.registrar().register(web(8080), Owner.TRUSTED);
     ServiceTags tags = first.next(EMPTY);
     assertThat(tags.all()).containsEntry("svc", "shop/web:8080");
     Files.delete(announced);
@@ -1801,14 +1851,18 @@ class LocalServicesTest {
   @Test
   void rejectsRegistrationsThatWouldBeLost(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    assertThat(Registries.unsaved(first, () -> first.registrar().register(web(8080)))).isEmpty();
+    assertThat(
+            Registries.unsaved(first, () -> first.registrar().register(web(8080), Owner.TRUSTED)))
+        .isEmpty();
     Path file = folder.resolve(".serf-handler/registrations.json");
     Path saved = Files.move(file, folder.resolve("saved"));
     Path obstacle = Files.createDirectory(file);
     // An identical registration succeeds, because nothing has to be written.
-    assertThat(Registries.unsaved(first, () -> first.registrar().register(web(8080)))).isEmpty();
+    assertThat(
+            Registries.unsaved(first, () -> first.registrar().register(web(8080), Owner.TRUSTED)))
+        .isEmpty();
     LocalService other = web(8081, ttl("ttl", TTL, Duration.ZERO));
-    assertThat(Registries.unsaved(first, () -> first.registrar().register(other)))
+    assertThat(Registries.unsaved(first, () -> first.registrar().register(other, Owner.TRUSTED)))
         .startsWith("cannot write " + file);
     assertThat(first.registrar().deregister(other.id())).as("applied in memory").isTrue();
 
@@ -1831,14 +1885,18 @@ class LocalServicesTest {
   @Test
   void namesTheWorkingServicesThatTheTagsHaveLost() {
     for (int port = 80; port < 84; port++) {
-      services.registrar().register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
-      assertThat(services.registrar().report("ttl" + port, PASSING, "")).isTrue();
+      services
+          .registrar()
+          .register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)), Owner.TRUSTED);
+      assertThat(services.registrar().report("ttl" + port, PASSING, "", Owner.TRUSTED)).isTrue();
     }
     ServiceTags tags = services.next(EMPTY);
     assertThat(services.missingIn(tags.node())).isEmpty();
-    services.registrar().register(web(84)); // This service has not been announced yet.
-    services.drainer().drain("shop/web:80");
-    assertThat(services.registrar().report("ttl81", CRITICAL, "")).isTrue();
+    services
+        .registrar()
+        .register(web(84), Owner.TRUSTED); // This service has not been announced yet.
+    services.drainer().drain("shop/web:80", "", Owner.OPERATOR);
+    assertThat(services.registrar().report("ttl81", CRITICAL, "", Owner.TRUSTED)).isTrue();
     assertThat(services.registrar().deregister("web-82")).isTrue();
     assertThat(services.missingIn(EMPTY.node()))
         .containsExactly(new ServiceRegistration("shop", "web", 83));
@@ -1865,7 +1923,7 @@ class LocalServicesTest {
     assertThat(services.registrar().deregister("web-1")).isTrue();
     services.drainer().drainEach(true, "", alice);
     services.registrar().register(web(1), Owner.TRUSTED);
-    services.drainer().drain("shop/web:1");
+    services.drainer().drain("shop/web:1", "", Owner.OPERATOR);
     assertThat(services.services()).hasSize(1000).allMatch(ServiceState::drained);
     assertThat(services.registrar().deregister("web-1")).isTrue();
     services.drainer().drainEach(false, "", alice);
@@ -1922,11 +1980,11 @@ class LocalServicesTest {
     first.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)), Owner.ANYBODY);
     for (LocalServices node : List.of(first, open(folder))) {
       node.adopt(present);
-      assertThat(node.registrar().report("a", PASSING, "")).isTrue();
-      assertThat(node.registrar().report("b", PASSING, "")).isTrue();
+      assertThat(node.registrar().report("a", PASSING, "", Owner.TRUSTED)).isTrue();
+      assertThat(node.registrar().report("b", PASSING, "", Owner.TRUSTED)).isTrue();
       ServiceTags tags = node.next(present);
-      assertThat(node.registrar().report("a", CRITICAL, "")).isTrue();
-      assertThat(node.registrar().report("b", CRITICAL, "")).isTrue();
+      assertThat(node.registrar().report("a", CRITICAL, "", Owner.TRUSTED)).isTrue();
+      assertThat(node.registrar().report("b", CRITICAL, "", Owner.TRUSTED)).isTrue();
       assertThat(node.next(tags).all()).containsEntry("down", "shop/web:81");
       assertThat(node.shadowed()).containsExactly("shop/web:80");
       assertThat(
@@ -1937,7 +1995,7 @@ class LocalServicesTest {
               "web:80\"", "\"source\": \"tags\"", "web:81\"", "\"source\": \"api\"");
       assertThat(node.drainer().mayChange("shop/web:80", Owner.ANYBODY)).isFalse();
       assertThat(node.drainer().mayChange("shop/web:81", Owner.ANYBODY)).isTrue();
-      node.drainer().drain("shop/web:80");
+      node.drainer().drain("shop/web:80", "", Owner.OPERATOR);
       assertThat(node.registrar().deregister("web-80")).isTrue();
       assertThat(node.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
       node.drainer().undrainAll();
@@ -1951,7 +2009,7 @@ class LocalServicesTest {
     assertThat(services.registrar().ownProducts()).isEmpty();
     services.registrar().register(service("a", "bank", 80, false), Owner.ANYBODY);
     services.registrar().register(service("b", "shop", 81, false), Owner.ANYBODY);
-    services.registrar().register(service("c", "crm", 82, false));
+    services.registrar().register(service("c", "crm", 82, false), Owner.TRUSTED);
     services.adopt(EMPTY);
     assertThat(services.services()).extracting(one -> one.service().id()).containsExactly("b", "c");
     assertThat(services.registrar().ownProducts()).hasValue(Set.of("crm", "shop"));
@@ -1961,10 +2019,10 @@ class LocalServicesTest {
   @Test
   void movesToAnotherDirectoryWithItsState(@TempDir Path old, @TempDir Path folder) {
     LocalServices moved = open(old);
-    moved.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    moved.registrar().register(web(8081));
-    assertThat(moved.registrar().report("ttl", CRITICAL, "no")).isTrue();
-    moved.drainer().drain("shop/web:8081");
+    moved.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)), Owner.TRUSTED);
+    moved.registrar().register(web(8081), Owner.TRUSTED);
+    assertThat(moved.registrar().report("ttl", CRITICAL, "no", Owner.TRUSTED)).isTrue();
+    moved.drainer().drain("shop/web:8081", "", Owner.OPERATOR);
     ServiceTags tags = moved.next(EMPTY);
     assertThat(tags.all()).containsEntry("down", "shop/web:8080,shop/web:8081");
     registries.open(moved, new FileStore(clock, notice -> {}), folder);
@@ -1987,15 +2045,15 @@ class LocalServicesTest {
   void doesNotBringBackWhatItFindsInAnotherDirectory(@TempDir Path one, @TempDir Path other) {
     FileStore store = new FileStore(clock, notice -> {});
     LocalServices moved = open(one);
-    moved.registrar().register(web(8080));
-    moved.drainer().drain("shop/db");
+    moved.registrar().register(web(8080), Owner.TRUSTED);
+    moved.drainer().drain("shop/db", "", Owner.OPERATOR);
     clock.advance(Duration.ofMinutes(1));
     moved.open(store, other);
     assertThat(moved.registrar().deregister("web-8080")).isTrue();
     moved.drainer().undrain("shop/db");
     clock.advance(Duration.ofMinutes(1));
     // The last drain comes from a command that has already read the new settings.
-    runCommand(one, drainer -> drainer.drain("shop/new"));
+    runCommand(one, drainer -> drainer.drain("shop/new", "", Owner.OPERATOR));
     moved.open(store, one);
     moved.adopt(EMPTY.with("svc", "shop/db:1,shop/new:2"));
     assertThat(moved.services()).isEmpty();
@@ -2007,10 +2065,10 @@ class LocalServicesTest {
   @Test
   void bringsAServiceBackAfterASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.registrar().register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     finish(resident, PASSING);
     LocalServices command = open(folder);
-    command.drainer().drain("shop/web");
+    command.drainer().drain("shop/web", "", Owner.OPERATOR);
     command.save();
     resident.refresh();
     command.drainer().undrain("shop/web");
@@ -2037,7 +2095,7 @@ class LocalServicesTest {
   @Test
   void undrainChecksAServiceAgainThatWasNotDrained(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.registrar().register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     finish(resident, CRITICAL);
     assertThat(resident.checkLoop().start()).isEmpty();
     runCommand(folder, drainer -> drainer.undrain("shop/web"));
@@ -2049,9 +2107,9 @@ class LocalServicesTest {
   @Test
   void theProcessThatEndsADrainAwaitsASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.registrar().register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     finish(resident, PASSING);
-    resident.drainer().drain("shop/web:8080");
+    resident.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
     resident.drainer().undrain("shop/web:8080");
     assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
     finish(resident, PASSING);
@@ -2062,14 +2120,14 @@ class LocalServicesTest {
   void aProcessWithoutChecksDrainsAndUndrains() {
     ServiceTags up = new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080"));
     services.configure(List.of(service("a", "shop", 8080, true, http(1))));
-    services.drainer().drain("shop/web");
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     services.adopt(up);
     ServiceTags drained = services.plan(up).tags();
     assertThat(drained.all()).containsEntry("down", "shop/web:8080");
 
     LocalServices next = create();
     next.configure(List.of(service("a", "shop", 8080, true, http(1))));
-    next.drainer().drain("shop/web");
+    next.drainer().drain("shop/web", "", Owner.OPERATOR);
     next.adopt(drained);
     next.drainer().undrain("shop/web");
     next.adopt(drained);
@@ -2079,8 +2137,8 @@ class LocalServicesTest {
   @Test
   void explainsToOtherNodesWhatIsDown() {
     assertThat(new String(services.downReasons(), UTF_8)).isEqualTo("{}");
-    services.registrar().register(web(8080, http(1)));
-    services.drainer().drain("shop/jobs");
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
+    services.drainer().drain("shop/jobs", "", Owner.OPERATOR);
     ServiceTags present =
         new ServiceTags(
             Map.of(
@@ -2105,7 +2163,7 @@ class LocalServicesTest {
 
   @Test
   void explainsToOtherNodesWhatIsNotAnnounced() {
-    services.registrar().register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     assertThat(new String(services.downReasons(), UTF_8))
         .isEqualTo("{\"shop/web:8080\":\"not announced: its checks have no result yet\"}");
@@ -2115,7 +2173,7 @@ class LocalServicesTest {
   @Test
   void saysThatAServiceReturnsUntilItsTagHasChanged() {
     ServiceTags up = new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080"));
-    services.drainer().drain("shop/web");
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     ServiceTags down = services.next(up);
     services.drainer().undrain("shop/web");
     assertThat(DownReasons.parse(services.downReasons()))

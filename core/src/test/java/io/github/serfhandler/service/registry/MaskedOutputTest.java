@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MaskedOutputTest {
   private static final ServiceTags TAGS = new ServiceTags(Map.of("products", "shop"));
 
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
 
   @TempDir Path folder;
 
@@ -34,7 +34,9 @@ class MaskedOutputTest {
     String body = "{'Name':'%s','Port':%d,'Check':%s}".formatted(id, port, check);
     services
         .registrar()
-        .register(RegistrationBody.of(body.replace('\'', '"').getBytes(UTF_8)).service("", null));
+        .register(
+            RegistrationBody.of(body.replace('\'', '"').getBytes(UTF_8)).service("", null),
+            Owner.TRUSTED);
   }
 
   @ParameterizedTest
@@ -59,7 +61,7 @@ class MaskedOutputTest {
       services.registrar().addCheck("", disk, Owner.TRUSTED);
       HealthGate proof = new HealthGate(services, Set.of(), Map.of());
       proof.begin();
-      assertThat(services.registrar().report(check, status, output)).isTrue();
+      assertThat(services.registrar().report(check, status, output, Owner.TRUSTED)).isTrue();
       assertThat(services.checkLoop().start()).isEmpty(); // The alias check picks up the new state.
       services.adopt(services.plan(TAGS).tags());
 
@@ -83,7 +85,11 @@ class MaskedOutputTest {
   void aReportedPasswordIsMaskedForPrivilegedReadersToo() {
     register("web", 80, "{'TTL':'1h'}");
     String output = "postgres://app:Zq7@db password: Zq7 pool=3";
-    assertThat(services.registrar().report("service:web", HealthStatus.CRITICAL, output)).isTrue();
+    assertThat(
+            services
+                .registrar()
+                .report("service:web", HealthStatus.CRITICAL, output, Owner.TRUSTED))
+        .isTrue();
 
     assertThat(services.checks().get(0).unmaskedOutput())
         .isEqualTo("postgres://app:***@db password: *** pool=3");
@@ -93,7 +99,7 @@ class MaskedOutputTest {
   void theReasonForADrainIsNotMasked() {
     services.adopt(TAGS);
     register("web", 80, "{'TTL':'1h'}");
-    services.drainer().drain("shop/web", "ticket=4711");
+    services.drainer().drain("shop/web", "ticket=4711", Owner.OPERATOR);
 
     assertThat(services.services().get(0).reason()).endsWith("ticket=4711");
   }

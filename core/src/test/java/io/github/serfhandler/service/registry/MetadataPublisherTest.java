@@ -26,6 +26,7 @@ import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
@@ -83,7 +84,7 @@ class MetadataPublisherTest {
   private final class TestNode implements Broadcaster {
     final String name;
     final Replica replica;
-    final LocalServices services = new LocalServices(CLOCK, () -> now);
+    final LocalServices services = new LocalServices(new Scheduler(CLOCK, () -> now));
     final MetadataPublisher publisher;
 
     TestNode(String name) throws InterruptedException {
@@ -99,12 +100,12 @@ class MetadataPublisherTest {
       }
       publisher =
           new MetadataPublisher(
+              new Scheduler(CLOCK, System::nanoTime),
               () -> demand,
               budget,
               replica,
               signer,
               isSynchronised ? this : null,
-              CLOCK,
               () -> 0,
               log);
       nodes.put(name, this);
@@ -149,7 +150,7 @@ class MetadataPublisherTest {
     }
 
     void register(String... tags) throws InterruptedException {
-      services.registrar().register(service("web", List.of(tags)));
+      services.registrar().register(service("web", List.of(tags)), Owner.TRUSTED);
       step();
     }
 
@@ -265,7 +266,8 @@ class MetadataPublisherTest {
             .registrar()
             .register(
                 new LocalService(
-                    "53" + tags.size(), "", "web", 80, null, tags, Map.of(), List.of(), false));
+                    "53" + tags.size(), "", "web", 80, null, tags, Map.of(), List.of(), false),
+                Owner.TRUSTED);
       }
       long unused = node.step();
     }
@@ -347,7 +349,7 @@ class MetadataPublisherTest {
   void deletesWhatNobodyHasForADay() throws Exception {
     TestNode gone = new TestNode("a");
     gone.register("v1");
-    gone.services.registrar().register(service("job", List.of("nightly")));
+    gone.services.registrar().register(service("job", List.of("nightly")), Owner.TRUSTED);
     long unused = gone.step();
     TestNode stays = new TestNode("b");
     stays.register("v1");
@@ -403,7 +405,7 @@ class MetadataPublisherTest {
     budget = new GossipBudget(() -> Budgets.stats(60, 0, 0), () -> now, new Random(1));
     TestNode node = new TestNode("a");
     for (int i = 0; i < 20; i++) {
-      node.services.registrar().register(service("s" + i, List.of("v1")));
+      node.services.registrar().register(service("s" + i, List.of("v1")), Owner.TRUSTED);
     }
     while (now < Duration.ofMinutes(2).toNanos()) {
       long wait = node.step();
@@ -419,7 +421,7 @@ class MetadataPublisherTest {
     first.register("former primary");
     TestNode second = new TestNode("b");
     second.register("replica");
-    first.services.registrar().register(service("job", List.of("nightly")));
+    first.services.registrar().register(service("job", List.of("nightly")), Owner.TRUSTED);
     long unused = first.step();
     sent.clear();
     demand = Demand.KEEP;
@@ -514,7 +516,8 @@ class MetadataPublisherTest {
         .registrar()
         .register(
             new LocalService(
-                "other", "", "web", 81, null, List.of("v2"), Map.of(), List.of(), false));
+                "other", "", "web", 81, null, List.of("v2"), Map.of(), List.of(), false),
+            Owner.TRUSTED);
     unused = signing.step();
     assertThat(sent).singleElement().matches(update -> update.signature().isPresent());
     assertThat(sent.get(0).content().orElseThrow().compact())
@@ -531,7 +534,8 @@ class MetadataPublisherTest {
           .registrar()
           .register(
               new LocalService(
-                  "a" + port, "", "a", port, null, tags, Map.of("n", "" + port), List.of(), false));
+                  "a" + port, "", "a", port, null, tags, Map.of("n", "" + port), List.of(), false),
+              Owner.TRUSTED);
     }
     node.register("v1");
     assertThat(node.tags(node)).containsExactly("v1");
@@ -559,7 +563,8 @@ class MetadataPublisherTest {
                   List.of("x".repeat(70)),
                   Map.of(),
                   List.of(),
-                  false));
+                  false),
+              Owner.TRUSTED);
       long unused = restarting.step();
       assertThat(first.tags(restarting)).containsExactly("x".repeat(70));
     }
@@ -604,7 +609,8 @@ class MetadataPublisherTest {
                 List.of("v1"),
                 Map.of(),
                 List.of(),
-                /* configured= */ false));
+                /* configured= */ false),
+            Owner.TRUSTED);
     long unused = node.step();
     assertThat(sent).extracting(Update::key).containsExactly(new Key("crm", "service.web"));
     assertThat(node.replica.keeps("crm")).isTrue();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
@@ -43,7 +44,8 @@ class OddRegistrationTest {
   private static LocalServices open(ManualClock clock, Path folder) {
     Instant start = clock.instant();
     LocalServices services =
-        new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+        new LocalServices(
+            new Scheduler(clock, () -> Duration.between(start, clock.instant()).toNanos()));
     services.open(new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {}, () -> {});
     return services;
@@ -71,7 +73,9 @@ class OddRegistrationTest {
     services.adopt(TAGS);
     services
         .registrar()
-        .register(Services.web(80, Services.ttl("honest", Duration.ofMinutes(1), Duration.ZERO)));
+        .register(
+            Services.web(80, Services.ttl("honest", Duration.ofMinutes(1), Duration.ZERO)),
+            Owner.TRUSTED);
     try {
       services
           .registrar()
@@ -83,7 +87,7 @@ class OddRegistrationTest {
     }
     int kept = services.services().size();
     for (HealthStatus status : List.of(HealthStatus.PASSING, HealthStatus.CRITICAL)) {
-      assertThat(services.registrar().report("honest", status, "\ud800")).isTrue();
+      assertThat(services.registrar().report("honest", status, "\ud800", Owner.TRUSTED)).isTrue();
       services
           .checkLoop()
           .start()
@@ -98,7 +102,7 @@ class OddRegistrationTest {
       JsonValue unused = JsonValue.parse(services.status(/* hasValues= */ false));
       clock.advance(Duration.ofSeconds(1));
     }
-    services.registrar().register(Services.web(81));
+    services.registrar().register(Services.web(81), Owner.TRUSTED);
     services.save();
     assertThat(open(clock, folder).services()).as(body).hasSize(kept + 1);
     clock.advance(Duration.ofDays(400));

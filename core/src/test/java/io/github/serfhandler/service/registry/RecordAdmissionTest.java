@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
@@ -35,7 +36,8 @@ class RecordAdmissionTest {
   private static final String LONG = "x".repeat(4000);
   private static final String TOO_LARGE = "but the limit is 1048576";
 
-  private final LocalServices services = new LocalServices(ManualClock.create());
+  private final LocalServices services =
+      new LocalServices(new Scheduler(ManualClock.create(), System::nanoTime));
 
   private static LocalService web(int port, String tag, CheckSpec... checks) {
     List<String> tags = tag.isEmpty() ? List.of() : List.of(tag, tag + "2");
@@ -65,7 +67,8 @@ class RecordAdmissionTest {
   @ParameterizedTest
   @CsvSource({"1500, 0, false", "1501, 0, true", "1490, 10, false", "1491, 10, true"})
   void countsTheSettingsTogetherWithRegistrations(int count, int registered, boolean isRejected) {
-    IntStream.rangeClosed(1, registered).forEach(i -> services.registrar().register(web(i, "")));
+    IntStream.rangeClosed(1, registered)
+        .forEach(i -> services.registrar().register(web(i, ""), Owner.TRUSTED));
     assertThat(services.excess(configured(count, "")).orElse("").contains("1501 service instances"))
         .isEqualTo(isRejected);
     assertThat(services.size()).isEqualTo(registered);
@@ -97,7 +100,10 @@ class RecordAdmissionTest {
       int accepted = fill(tag, Owner.TRUSTED);
       for (HealthStatus status : List.of(HealthStatus.PASSING, HealthStatus.CRITICAL)) {
         for (int port = 1; port <= accepted; port++) {
-          assertThat(services.registrar().report("ttl" + port, status, "no route ".repeat(50)))
+          assertThat(
+                  services
+                      .registrar()
+                      .report("ttl" + port, status, "no route ".repeat(50), Owner.TRUSTED))
               .isTrue();
         }
         ServiceTags unused = services.next(EMPTY);
@@ -111,11 +117,11 @@ class RecordAdmissionTest {
 
   @Test
   void aRejectedChangeKeepsThePreviousState() {
-    services.registrar().register(web(5000, ""));
+    services.registrar().register(web(5000, ""), Owner.TRUSTED);
     int accepted = fill(LONG, Owner.TRUSTED);
     assertThat(accepted).isBetween(120, 131);
     List<ServiceState> before = services.services();
-    assertThatThrownBy(() -> services.registrar().register(web(5000, LONG)))
+    assertThatThrownBy(() -> services.registrar().register(web(5000, LONG), Owner.TRUSTED))
         .hasMessageContaining(TOO_LARGE);
     CheckSpec ofNode = ttl("x".repeat(200), Duration.ofHours(1), Duration.ZERO);
     assertThatThrownBy(() -> services.registrar().addCheck("", ofNode, Owner.TRUSTED))
@@ -123,7 +129,7 @@ class RecordAdmissionTest {
     assertThat(services.excess(configured(1, LONG)).orElseThrow())
         .contains("with the " + (accepted + 1) + " services that are registered", TOO_LARGE);
     assertThat(services.services()).isEqualTo(before);
-    services.registrar().register(web(1, LONG));
+    services.registrar().register(web(1, LONG), Owner.TRUSTED);
   }
 
   @Test
@@ -141,11 +147,13 @@ class RecordAdmissionTest {
   void aRegistrationThatIsRejectedRemovesNoOther() {
     services.registrar().register(web(1, ""), Owner.ANYBODY);
     services.configure(configured(1000, ""));
-    assertThatThrownBy(() -> services.registrar().register(web(2, "")))
+    assertThatThrownBy(() -> services.registrar().register(web(2, ""), Owner.TRUSTED))
         .hasMessageContaining("only up to 1000");
     services.configure(configured(127, LONG));
     assertThatThrownBy(
-            () -> IntStream.range(2, 9).forEach(i -> services.registrar().register(web(i, LONG))))
+            () ->
+                IntStream.range(2, 9)
+                    .forEach(i -> services.registrar().register(web(i, LONG), Owner.TRUSTED)))
         .hasMessageContaining(TOO_LARGE);
     assertThat(services.service("web-1")).isPresent();
   }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +39,7 @@ class RegistrationJournalTest {
   }
 
   private LocalServices open() {
-    LocalServices services = new LocalServices(Clock.systemUTC());
+    LocalServices services = new LocalServices(Scheduler.SYSTEM);
     services.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
     return services;
   }
@@ -51,7 +53,7 @@ class RegistrationJournalTest {
     List<String> tags = List.of("x".repeat(2000));
     LocalService service =
         new LocalService(id, "shop", "web", port, null, tags, Map.of(), List.of(), false);
-    return Registries.unsaved(daemon, () -> daemon.registrar().register(service));
+    return Registries.unsaved(daemon, () -> daemon.registrar().register(service, Owner.TRUSTED));
   }
 
   private static List<LocalService> all(LocalServices services) {
@@ -128,7 +130,8 @@ class RegistrationJournalTest {
     next.configure(
         List.of(
             new LocalService("db", "shop", "db", 1, null, List.of(), Map.of(), List.of(), true)));
-    assertThat(Registries.unsaved(next, () -> next.drainer().drain("shop/db"))).isEmpty();
+    assertThat(Registries.unsaved(next, () -> next.drainer().drain("shop/db", "", Owner.OPERATOR)))
+        .isEmpty();
     assertThat(entriesInFile()).isEqualTo(COUNT);
     next.refresh();
     assertThat(entriesInFile()).isEqualTo(COUNT + 1);

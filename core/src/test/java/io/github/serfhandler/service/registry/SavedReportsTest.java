@@ -11,6 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -57,7 +58,9 @@ class SavedReportsTest {
   @BeforeEach
   void restart() {
     Instant start = clock.instant();
-    services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+    services =
+        new LocalServices(
+            new Scheduler(clock, () -> Duration.between(start, clock.instant()).toNanos()));
     registries.open(services, store, folder);
     services.configure(configured);
     services.onChange(() -> {}, () -> {});
@@ -65,7 +68,7 @@ class SavedReportsTest {
   }
 
   private void report(HealthStatus status, String output) {
-    assertThat(services.registrar().report("a", status, output)).isTrue();
+    assertThat(services.registrar().report("a", status, output, Owner.TRUSTED)).isTrue();
     services.save();
   }
 
@@ -88,7 +91,7 @@ class SavedReportsTest {
   void theStatusInARegistrationSurvives(HealthStatus status) {
     String body = "{\"Name\":\"../web\",\"Check\":{\"TTL\":\"30s\",\"Status\":\"%s\"}}";
     byte[] bytes = body.formatted(status.word()).getBytes(UTF_8);
-    services.registrar().register(RegistrationBody.of(bytes).service("", null));
+    services.registrar().register(RegistrationBody.of(bytes).service("", null), Owner.TRUSTED);
     restart();
     assertThat(status()).isEqualTo(status);
   }
@@ -96,7 +99,7 @@ class SavedReportsTest {
   @ParameterizedTest
   @CsvSource({"CRITICAL, PASSING", "PASSING, CRITICAL", "PASSING, WARNING", "PASSING, PASSING"})
   void theLastReportTakesPrecedenceOverOlderTags(HealthStatus announced, HealthStatus last) {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(announced, "first");
     announce();
     clock.advance(Duration.ofSeconds(5));
@@ -115,7 +118,7 @@ class SavedReportsTest {
     restart();
     services.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
     report(PASSING, "");
-    assertThat(services.registrar().report("disk", WARNING, "")).isTrue();
+    assertThat(services.registrar().report("disk", WARNING, "", Owner.TRUSTED)).isTrue();
     restart();
     assertThat(services.checks()).extracting(CheckState::status).containsExactly(WARNING, PASSING);
   }
@@ -136,7 +139,7 @@ class SavedReportsTest {
   @ParameterizedTest
   @EnumSource(names = {"PASSING", "WARNING", "CRITICAL"})
   void aNodeCheckWithoutSavedStateHasItsInitialStatus(HealthStatus initial) throws IOException {
-    services.registrar().register(web(80));
+    services.registrar().register(web(80), Owner.TRUSTED);
     services.registrar().addCheck("", startingAs(initial).checks().get(0), Owner.TRUSTED);
     restartWithoutState();
     assertThat(status()).isEqualTo(initial);
@@ -155,19 +158,19 @@ class SavedReportsTest {
 
   @Test
   void aServiceWithoutSavedStateGetsItsInitialStatusOnlyWhenItRegistersAgain() throws IOException {
-    services.registrar().register(startingAs(PASSING));
+    services.registrar().register(startingAs(PASSING), Owner.TRUSTED);
     restartWithoutState();
     services.registrar().addCheck("web", ttl("other", TTL, Duration.ZERO), Owner.TRUSTED);
     assertThat(services.registrar().removeCheck("other", Owner.TRUSTED)).isTrue();
     assertThat(status()).isEqualTo(PENDING);
-    services.registrar().register(startingAs(PASSING));
+    services.registrar().register(startingAs(PASSING), Owner.TRUSTED);
     assertThat(status()).isEqualTo(PASSING);
   }
 
   @Test
   void aCheckWithoutAReportKeepsItsMeaning() {
-    services.registrar().register(web(80, CHECK));
-    services.registrar().register(web(81));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
+    services.registrar().register(web(81), Owner.TRUSTED);
     services.registrar().addCheck("web-81", ttl("added", TTL, Duration.ZERO), Owner.TRUSTED);
     configured = List.of(service("web", "shop", 82, true, ttl("other", TTL, Duration.ZERO)));
     services.configure(configured);
@@ -178,7 +181,7 @@ class SavedReportsTest {
 
   @Test
   void theStartAndTheEndOfMaintenanceSurvive() {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(PASSING, "");
     announce();
     services.drainer().setMaintenance("web-80", true, "", Owner.TRUSTED);
@@ -192,7 +195,7 @@ class SavedReportsTest {
 
   @Test
   void aDeregistrationSurvivesAndLeavesNoState() throws IOException {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(PASSING, "");
     announce();
     assertThat(services.registrar().deregister("web-80")).isTrue();
@@ -205,7 +208,7 @@ class SavedReportsTest {
   @Test
   void aNodeIsNotIdleWhileItsRecordMayNameADeregisteredService() {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
-      services.registrar().register(web(80));
+      services.registrar().register(web(80), Owner.TRUSTED);
       assertThat(services.plan(tags).own().services()).hasSize(1);
       assertThat(services.registrar().deregister("web-80")).isTrue();
       assertThat(services.isIdle()).as(told.all().toString()).isFalse();
@@ -214,7 +217,7 @@ class SavedReportsTest {
 
   @Test
   void anExpiredTtlDoesNotPassAgain() {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(PASSING, "");
     announce();
     clock.advance(TTL);
@@ -226,7 +229,7 @@ class SavedReportsTest {
   @ParameterizedTest
   @CsvSource({"29, PASSING", "32, PENDING"})
   void aSuccessAppliesForOneTtlAfterTheLastHeartbeat(int seconds, HealthStatus expected) {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     for (int i = 0; i < 10; i++) {
       clock.advance(Duration.ofSeconds(20));
       report(PASSING, "");
@@ -238,7 +241,7 @@ class SavedReportsTest {
 
   @Test
   void aHeartbeatRewritesOnlyAMissingFile() throws IOException {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(PASSING, "");
     Path file = files().get(0);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -256,7 +259,7 @@ class SavedReportsTest {
   @ParameterizedTest
   @CsvSource({"'\"boot\":\"', '\"boot\":\"other'", "passing, unknown", "checks, ''"})
   void ignoresAFileOfAnEarlierBootOrWithDamage(String text, String replacement) throws IOException {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(PASSING, "");
     Path file = files().get(0);
     Files.writeString(file, Files.readString(file).replace(text, replacement));
@@ -266,13 +269,15 @@ class SavedReportsTest {
 
   @Test
   void aReportThatCannotBeSavedAppliesButIsNotAcknowledged() throws IOException {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(PASSING, "");
     Path file = files().get(0);
     Files.delete(file);
     Path obstacle = Files.createDirectories(file.resolve("obstacle"));
     for (int i = 0; i < 2; i++) {
-      assertThat(Registries.unsaved(services, () -> services.registrar().report("a", CRITICAL, "")))
+      assertThat(
+              Registries.unsaved(
+                  services, () -> services.registrar().report("a", CRITICAL, "", Owner.TRUSTED)))
           .contains(file.toString());
     }
     assertThat(status()).isEqualTo(CRITICAL);
@@ -287,7 +292,7 @@ class SavedReportsTest {
 
   @Test
   void theStatesMoveWithTheConfigurationDirectory(@TempDir Path other) {
-    services.registrar().register(web(80, CHECK));
+    services.registrar().register(web(80, CHECK), Owner.TRUSTED);
     report(WARNING, "");
     services.open(store, other);
     folder = other;

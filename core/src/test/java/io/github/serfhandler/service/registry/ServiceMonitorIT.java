@@ -14,6 +14,7 @@ import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
@@ -21,6 +22,7 @@ import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testing.Budgets;
@@ -70,10 +72,10 @@ class ServiceMonitorIT {
   /** Starts a monitor as a new process would. */
   private void restart() {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
-    services = new LocalServices(Clock.systemUTC());
+    services = new LocalServices(Scheduler.SYSTEM);
     services.open(store, folder);
     monitor =
-        new ServiceMonitor(services, client, Budgets.unlimited(), store, folder, System.nanoTime());
+        new ServiceMonitor(Scheduler.SYSTEM, services, client, Budgets.unlimited(), store, folder);
   }
 
   @AfterEach
@@ -108,8 +110,10 @@ class ServiceMonitorIT {
     String json = "{\"Name\": \"db\", \"Port\": 80, \"Address\": \"late.example\"}";
     services
         .registrar()
-        .register(RegistrationBody.of(json.getBytes(UTF_8)).service("", null).unresolved());
-    services.registrar().register(web(81));
+        .register(
+            RegistrationBody.of(json.getBytes(UTF_8)).service("", null).unresolved(),
+            Owner.TRUSTED);
+    services.registrar().register(web(81), Owner.TRUSTED);
     await().untilAsserted(() -> assertThat(tags()).containsEntry("svc", "shop/web:81"));
     assertThat(monitor.problems())
         .containsExactly(
@@ -151,7 +155,9 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     services
         .registrar()
-        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.endpoint())));
+        .register(
+            web(80, Services.check("a", CheckKind.HTTP, "http://" + server.endpoint())),
+            Owner.TRUSTED);
     Map<String, String> up = Map.of("products", "shop", "svc", "shop/web:80");
     awaitTags(up);
     server.answer(RawServer.status("500 Error"));
@@ -168,8 +174,12 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     services
         .registrar()
-        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.endpoint())));
-    services.registrar().register(web(81, Services.check("b", CheckKind.TCP, "127.0.0.1:1")));
+        .register(
+            web(80, Services.check("a", CheckKind.HTTP, "http://" + server.endpoint())),
+            Owner.TRUSTED);
+    services
+        .registrar()
+        .register(web(81, Services.check("b", CheckKind.TCP, "127.0.0.1:1")), Owner.TRUSTED);
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:81"));
     await().until(() -> tags().get("svc").contains("shop/web:80"));
     int changes = agent.requests("tags").size();
@@ -195,7 +205,7 @@ class ServiceMonitorIT {
 
   @Test
   void announcesAgainAfterARestartOfTheAgent() {
-    services.registrar().register(web(80));
+    services.registrar().register(web(80), Owner.TRUSTED);
     awaitTags(Map.of("products", "shop", "svc", "shop/web:80"));
     agent.members(SELF.withTag("role", "web"));
     awaitTags(Map.of("products", "shop", "svc", "shop/web:80", "role", "web"));
@@ -206,7 +216,9 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     for (int port = 80; port < 83; port++) {
       String target = "http://" + server.endpoint();
-      services.registrar().register(web(port, Services.check("c" + port, CheckKind.HTTP, target)));
+      services
+          .registrar()
+          .register(web(port, Services.check("c" + port, CheckKind.HTTP, target)), Owner.TRUSTED);
     }
     await().until(() -> tags().getOrDefault("svc", "").split(",", -1).length == 3);
     monitor.close();
@@ -225,16 +237,16 @@ class ServiceMonitorIT {
     long second = Duration.ofSeconds(1).toNanos();
     long now = System.nanoTime();
     for (int i = 1; i <= 3; i++) {
-      services.registrar().register(web(80 + i));
+      services.registrar().register(web(80 + i), Owner.TRUSTED);
       assertThat(monitor.announce(now + i * second)).isPositive();
       assertThat(tags().get("svc")).endsWith(":" + (80 + i));
     }
-    services.registrar().register(web(84));
+    services.registrar().register(web(84), Owner.TRUSTED);
     assertThat(monitor.announce(now + 5 * second)).isPositive();
     assertThat(agent.requests("tags")).hasSize(3);
     assertThat(monitor.announce(now + 6 * second)).isPositive();
     assertThat(tags().get("svc")).endsWith(":84");
-    services.registrar().register(web(85));
+    services.registrar().register(web(85), Owner.TRUSTED);
     assertThat(monitor.announce(now + 10 * second)).isPositive();
     assertThat(agent.requests("tags")).hasSize(4);
     assertThat(monitor.announce(now + 11 * second)).isPositive();
@@ -251,7 +263,7 @@ class ServiceMonitorIT {
     long second = Duration.ofSeconds(1).toNanos();
     long now = System.nanoTime();
     for (int i = 1; i <= 9; i++) {
-      services.registrar().register(web(i));
+      services.registrar().register(web(i), Owner.TRUSTED);
       now += 5 * second;
       assertThat(monitor.announce(now)).isPositive();
       assertThat(services.registrar().deregister("web-" + (i - 1))).isEqualTo(i > 1);
@@ -267,7 +279,7 @@ class ServiceMonitorIT {
     Map<String, String> before = tags();
     services.onChange(() -> {}, () -> {});
     long now = System.nanoTime();
-    services.registrar().register(web(80));
+    services.registrar().register(web(80), Owner.TRUSTED);
     assertThat(monitor.announce(now)).isPositive();
     agent.members(SELF.withTags(before));
     assertThat(monitor.announce(now + 1)).isPositive();
@@ -282,7 +294,7 @@ class ServiceMonitorIT {
     services.onChange(() -> {}, () -> {});
     long now = System.nanoTime();
     assertThat(monitor.announce(now)).isPositive();
-    services.registrar().register(web(80));
+    services.registrar().register(web(80), Owner.TRUSTED);
     assertThat(monitor.announce(now + 1)).isPositive();
     assertThat(tags()).containsEntry("svc", "shop/web:80");
     assertThat(folder.resolve(".serf-handler/checks.json")).content().contains("shop/web:80");
@@ -319,7 +331,8 @@ class ServiceMonitorIT {
     services
         .registrar()
         .register(
-            web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.endpoint())));
+            web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.endpoint())),
+            Owner.TRUSTED);
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
     await().until(() -> tags().getOrDefault("svc", "").contains("shop/web:81"));
     for (String one : List.of("hanging", "encrypted", "dripping", "endless", "program")) {
@@ -363,12 +376,12 @@ class ServiceMonitorIT {
     server.answer(RawServer.status("200 OK"));
     monitor =
         new ServiceMonitor(
+            Scheduler.SYSTEM,
             services,
             client,
             Budgets.unlimited(),
             new FileStore(Clock.systemUTC(), notice -> {}),
-            folder,
-            System.nanoTime());
+            folder);
     awaitTags(Map.of("products", "shop", "svc", "shop/web:80"));
   }
 
@@ -382,8 +395,8 @@ class ServiceMonitorIT {
         .register(
             web(
                 80,
-                check(
-                    "late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.endpoint())));
+                check("late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.endpoint())),
+            Owner.TRUSTED);
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
   }
 

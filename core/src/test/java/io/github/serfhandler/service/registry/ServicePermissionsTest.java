@@ -15,6 +15,7 @@ import io.github.serfhandler.http.RequestHandler;
 import io.github.serfhandler.http.Sender;
 import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.network.api.RegistrationApi;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -25,7 +26,6 @@ import io.github.serfhandler.testing.RecordingLog;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +99,7 @@ class ServicePermissionsTest {
               "PUT /v1/agent/check/update/",
               List.of("check-$ID {'Status': 'critical'}", "disk {'Status': 'critical'}")));
 
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private final Catalog catalog =
       Catalog.of(List.of(member("test1", "10.0.0.1", ALIVE, "products=shop")));
   private final Snapshot snapshot =
@@ -112,7 +112,8 @@ class ServicePermissionsTest {
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
 
   @TempDir private Path folder;
-  private final RegistrationApi api = new RegistrationApi(services, () -> snapshot);
+  private final RegistrationApi api =
+      new RegistrationApi(Scheduler.SYSTEM, services, () -> snapshot);
   private final Map<String, RequestHandler> handlers = new TreeMap<>();
   private ServiceRecordFixture told;
 
@@ -225,7 +226,15 @@ class ServicePermissionsTest {
   void coversAllRequestsThatChangeSomething() {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (HttpServer server =
-        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 1), new RecordingLog())) {
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                Optional.empty(),
+                1,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog())) {
       api.addTo(server);
       List<String> changes = new ArrayList<>(server.routes());
       changes.removeIf(route -> route.startsWith("GET "));

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.service.replication.RecordExchange;
 import io.github.serfhandler.testing.HeardReleases;
@@ -32,13 +33,14 @@ final class ServiceRecordFixture implements RecordExchange.Sender, AutoCloseable
                   Map.of("products", "shop"),
                   MemberStatus.ALIVE)));
 
-  private final NodeRecords records = new NodeRecords();
+  private final NodeRecords records = new NodeRecords(System::nanoTime);
   final RecordExchange exchange;
   boolean hasLegacyNodes;
 
   ServiceRecordFixture(LocalServices services, Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
-    exchange = new RecordExchange(this, new HeardReleases(), records, store, folder);
+    exchange =
+        new RecordExchange(Scheduler.SYSTEM, this, new HeardReleases(), records, store, folder);
     services.attach(new LocalServices.Records(exchange.local(), records, () -> hasLegacyNodes));
     services.setNode("n1", InetAddress.getLoopbackAddress());
     exchange.read(new Snapshot("n1", CATALOG, View.EMPTY, Map.of()));

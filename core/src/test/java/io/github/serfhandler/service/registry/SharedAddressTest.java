@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -51,7 +52,9 @@ class SharedAddressTest {
   @BeforeEach
   void start() {
     Instant start = clock.instant();
-    services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+    services =
+        new LocalServices(
+            new Scheduler(clock, () -> Duration.between(start, clock.instant()).toNanos()));
     registries.open(services, new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
@@ -92,15 +95,15 @@ class SharedAddressTest {
   }
 
   private void registerRoles(HealthStatus primary, HealthStatus replica) {
-    services.registrar().register(role("primary"));
-    services.registrar().register(role("replica"));
+    services.registrar().register(role("primary"), Owner.TRUSTED);
+    services.registrar().register(role("replica"), Owner.TRUSTED);
     report("primary", primary);
     report("replica", replica);
   }
 
   private void report(String id, HealthStatus status) {
     clock.advance(Duration.ofSeconds(1));
-    assertThat(services.registrar().report("service:" + id, status, "")).isTrue();
+    assertThat(services.registrar().report("service:" + id, status, "", Owner.TRUSTED)).isTrue();
     tags = services.next(tags);
   }
 
@@ -134,10 +137,10 @@ class SharedAddressTest {
     switch (source) {
       case "files" -> define("primary", "replica");
       case "both" -> define("primary");
-      default -> services.registrar().register(role("primary"));
+      default -> services.registrar().register(role("primary"), Owner.TRUSTED);
     }
     if (!source.equals("files")) {
-      services.registrar().register(role("replica"));
+      services.registrar().register(role("replica"), Owner.TRUSTED);
     }
     for (List<String> roles :
         List.of(List.of("primary", "replica"), List.of("replica", "primary"))) {
@@ -163,8 +166,12 @@ class SharedAddressTest {
   /** Nomad registers a job with several service stanzas in this way. */
   @Test
   void idsWithTheSameProbeFailOpenTogether() {
-    services.registrar().register(service("a", "'Tags': ['all', 'a'], " + probe("health")));
-    services.registrar().register(service("b", "'Tags': ['all', 'b'], " + probe("health")));
+    services
+        .registrar()
+        .register(service("a", "'Tags': ['all', 'a'], " + probe("health")), Owner.TRUSTED);
+    services
+        .registrar()
+        .register(service("b", "'Tags': ['all', 'b'], " + probe("health")), Owner.TRUSTED);
     for (int i = 0; i < 2; i++) {
       services
           .checkLoop()
@@ -177,10 +184,12 @@ class SharedAddressTest {
 
   @Test
   void aNewIdDoesNotInheritTheHealthOfItsAddress() {
-    services.registrar().register(role("replica"));
+    services.registrar().register(role("replica"), Owner.TRUSTED);
     report("replica", PASSING);
     services.adopt(tags);
-    services.registrar().register(service("primary", "'Tags': ['primary'], " + probe("primary")));
+    services
+        .registrar()
+        .register(service("primary", "'Tags': ['primary'], " + probe("primary")), Owner.TRUSTED);
     assertThat(idsInRotation()).containsExactly("replica");
     assertThat(SharedInstance.tags(instance())).containsExactly("replica");
 
@@ -191,8 +200,8 @@ class SharedAddressTest {
 
   @Test
   void theAddressStaysInRotationUntilItsIdsHaveResultsAfterARestart() {
-    services.registrar().register(service("a", probe("a")));
-    services.registrar().register(service("b", probe("b")));
+    services.registrar().register(service("a", probe("a")), Owner.TRUSTED);
+    services.registrar().register(service("b", probe("b")), Owner.TRUSTED);
     clock.advance(Duration.ofMillis(500));
     services
         .checkLoop()
@@ -226,8 +235,8 @@ class SharedAddressTest {
 
   @Test
   void aPassingUdpCheckDoesNotHideAFailedTcpListener() {
-    services.registrar().register(role("tcp"));
-    services.registrar().register(role("udp"));
+    services.registrar().register(role("tcp"), Owner.TRUSTED);
+    services.registrar().register(role("udp"), Owner.TRUSTED);
     report("udp", PASSING);
     report("tcp", CRITICAL);
     assertThat(instance().down()).isTrue();
@@ -257,17 +266,17 @@ class SharedAddressTest {
     registerRoles(PASSING, PASSING);
     services.drainer().setMaintenance("primary", true, "", Owner.TRUSTED);
     LocalService restarted = service("next", "'Tags': ['primary'], " + TTL);
-    services.registrar().register(restarted);
+    services.registrar().register(restarted, Owner.TRUSTED);
     assertThat(services.service("next").orElseThrow().drained()).isTrue();
     assertThat(services.registrar().deregister("next")).isTrue();
-    services.registrar().register(restarted);
+    services.registrar().register(restarted, Owner.TRUSTED);
     assertThat(services.services()).noneMatch(ServiceState::drained);
   }
 
   @Test
   void theDrainOfAnAddressLastsUntilItsLastIdIsDeregistered() {
     registerRoles(PASSING, PASSING);
-    services.drainer().drain("pg:5432");
+    services.drainer().drain("pg:5432", "", Owner.OPERATOR);
     assertThat(services.registrar().deregister("primary")).isTrue();
     assertThat(instance().down()).isTrue();
     assertThat(services.registrar().deregister("replica")).isTrue();
@@ -283,15 +292,19 @@ class SharedAddressTest {
   })
   void aNewIdReplacesOnlyARegistrationWithTheSameTagsAndChecks(
       String tag, String path, String ids) {
-    services.registrar().register(service("first", "'Tags': ['a'], " + probe("health")));
-    services.registrar().register(service("second", "'Tags': ['" + tag + "'], " + probe(path)));
+    services
+        .registrar()
+        .register(service("first", "'Tags': ['a'], " + probe("health")), Owner.TRUSTED);
+    services
+        .registrar()
+        .register(service("second", "'Tags': ['" + tag + "'], " + probe(path)), Owner.TRUSTED);
     assertThat(ids()).containsExactly(ids.split(" ", -1));
   }
 
   @Test
   void anIdThatChangesItsTagsRemovesNoOtherId() {
     registerRoles(PASSING, PASSING);
-    services.registrar().register(service("replica", "'Tags': ['primary'], " + TTL));
+    services.registrar().register(service("replica", "'Tags': ['primary'], " + TTL), Owner.TRUSTED);
     assertThat(ids()).containsExactly("primary", "replica");
   }
 

@@ -1,5 +1,6 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -35,7 +36,7 @@ public final class SimulatedMonitor {
       Map<String, String> tags,
       Consumer<LocalServices> restore) {
     this.tags = new ServiceTags(tags);
-    services = new LocalServices(clock, nanoTime);
+    services = new LocalServices(new Scheduler(clock, nanoTime));
     services.onChange(() -> isChanged = true, () -> isChanged = true);
     restore.accept(services);
     services.adopt(this.tags);

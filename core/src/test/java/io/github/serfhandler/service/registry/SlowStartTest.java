@@ -4,11 +4,13 @@ import static io.github.serfhandler.service.check.HealthStatus.CRITICAL;
 import static io.github.serfhandler.service.check.HealthStatus.PASSING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.ManualClock;
 import java.time.Duration;
@@ -24,7 +26,8 @@ class SlowStartTest {
   private final ManualClock clock = ManualClock.create();
   private final Instant begin = clock.instant();
   private final LocalServices services =
-      new LocalServices(clock, () -> Duration.between(begin, clock.instant()).toNanos());
+      new LocalServices(
+          new Scheduler(clock, () -> Duration.between(begin, clock.instant()).toNanos()));
 
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
   private boolean hasTtl;
@@ -51,7 +54,7 @@ class SlowStartTest {
     for (int i = 0; i < 5; i++) {
       clock.advance(Duration.ofSeconds(1));
       if (hasTtl) {
-        assertThat(services.registrar().report("check", status, "")).isTrue();
+        assertThat(services.registrar().report("check", status, "", Owner.TRUSTED)).isTrue();
       }
       services
           .checkLoop()
@@ -101,7 +104,7 @@ class SlowStartTest {
   void aStartAfterADrainIsNoOutage(boolean isTtl) {
     startDaemon(isTtl);
     assertThat(isInRotationAfter(PASSING)).isTrue();
-    services.drainer().drain("shop/web");
+    services.drainer().drain("shop/web", "", Owner.OPERATOR);
     assertThat(isInRotationAfter(PASSING)).isFalse();
     services.drainer().undrain("shop/web");
     assertOnlyTheSecondOutageIsDamped();

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
+import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -31,7 +33,7 @@ class StalledRegistryTest {
 
   private final CountDownLatch stalled = new CountDownLatch(1);
   private final CompletableFuture<Boolean> disk = new CompletableFuture<>();
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final LocalServices services = new LocalServices(Scheduler.SYSTEM);
   private volatile boolean isStalling;
   @TempDir Path folder;
 
@@ -62,7 +64,9 @@ class StalledRegistryTest {
     services.startMonitoring(() -> {}, () -> {});
     services.saveInBackground();
     isStalling = true;
-    services.registrar().register(Services.web(80, Services.ttl("ttl", LONG, Duration.ZERO)));
+    services
+        .registrar()
+        .register(Services.web(80, Services.ttl("ttl", LONG, Duration.ZERO)), Owner.TRUSTED);
     stalled.await();
   }
 
@@ -73,7 +77,7 @@ class StalledRegistryTest {
   }
 
   private List<ServiceState> saved() {
-    LocalServices next = new LocalServices(Clock.systemUTC());
+    LocalServices next = new LocalServices(Scheduler.SYSTEM);
     next.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
     return next.services();
   }
@@ -81,7 +85,7 @@ class StalledRegistryTest {
   @Test
   void appliesARegistrationAtOnceAndAcknowledgesItWhenItIsSaved() {
     CompletableFuture<String> saving =
-        services.saving(() -> services.registrar().register(Services.web(81)), LONG);
+        services.saving(() -> services.registrar().register(Services.web(81), Owner.TRUSTED), LONG);
     assertThat(services.services()).hasSize(2);
     assertThat(saving).isNotDone();
     disk.complete(true);
@@ -91,7 +95,8 @@ class StalledRegistryTest {
 
   @Test
   void appliesReportsAndDeregistrations() {
-    Runnable report = () -> services.registrar().report("ttl", HealthStatus.PASSING, "");
+    Runnable report =
+        () -> services.registrar().report("ttl", HealthStatus.PASSING, "", Owner.TRUSTED);
     assertThat(services.saving(report, Duration.ZERO).join()).isEqualTo(LocalServices.STALLED);
     assertThat(services.services().get(0).status()).isEqualTo(HealthStatus.PASSING);
     assertThat(services.registrar().deregister("web-80")).isTrue();

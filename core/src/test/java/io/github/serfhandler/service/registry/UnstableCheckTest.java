@@ -8,6 +8,7 @@ import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.Owner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +72,7 @@ class UnstableCheckTest {
   @Test
   void aDrainEndsTheWarning() {
     CheckedNode node = unstable();
-    node.services.drainer().drain("shop/web");
+    node.services.drainer().drain("shop/web", "", Owner.OPERATOR);
     assertThat(node.services.warnings().unstableChecks()).isEmpty();
   }
 

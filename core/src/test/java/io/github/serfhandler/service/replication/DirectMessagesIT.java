@@ -16,6 +16,7 @@ import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -66,7 +67,14 @@ class DirectMessagesIT {
     Node(SerfNode agent) {
       client = SerfClient.open(SerfClientOptions.builder().address(agent.rpc()).build());
       messages =
-          new DirectMessages(client, new SerfKey(), List::of, Budgets.unlimited(), log, clock::get);
+          new DirectMessages(
+              Scheduler.SYSTEM,
+              client,
+              new SerfKey(System::nanoTime),
+              List::of,
+              Budgets.unlimited(),
+              log,
+              clock::get);
       EventStream stream = client.stream(EventFilter.all());
       messages.connected();
       Thread reader = new Thread(() -> read(stream), "reader");

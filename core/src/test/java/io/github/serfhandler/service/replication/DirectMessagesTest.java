@@ -10,6 +10,7 @@ import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -44,7 +45,14 @@ class DirectMessagesTest {
     agent.members(FakeMember.named("fake").withPort(port.number()));
     client = SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
     messages =
-        new DirectMessages(client, new SerfKey(), List::of, Budgets.unlimited(), log, now::get);
+        new DirectMessages(
+            Scheduler.SYSTEM,
+            client,
+            new SerfKey(System::nanoTime),
+            List::of,
+            Budgets.unlimited(),
+            log,
+            now::get);
   }
 
   @AfterEach

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.memberlist.SerfKey;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
@@ -33,7 +34,7 @@ class EncryptedDirectMessagesTest {
 
   private final RecordingLog log = new RecordingLog();
   private final FakeAgent agent = FakeAgent.start().serfStat("encrypted", "true");
-  private final SerfKey key = new SerfKey();
+  private final SerfKey key = new SerfKey(System::nanoTime);
   private final Set<String> readers = ConcurrentHashMap.newKeySet();
   private volatile CompletableFuture<List<byte[]>> file = fileWith(OLD);
   private final Trigger fileEvents = new Trigger();
@@ -59,7 +60,8 @@ class EncryptedDirectMessagesTest {
     agent.members(FakeMember.named("fake").withPort(port.number()));
     client = SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
     members = client.members();
-    messages = new DirectMessages(client, key, this::readFile, Budgets.unlimited(), log);
+    messages =
+        new DirectMessages(Scheduler.SYSTEM, client, key, this::readFile, Budgets.unlimited(), log);
     messages.connected();
     messages.received(port.nextPacket());
     await().until(messages::isAvailable);

@@ -25,6 +25,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.HeardReleases;
@@ -58,7 +59,7 @@ class FrozenRecordMessagesTest {
   private static final byte[] SERF_KEY = "a-key-for-tests!".getBytes(UTF_8);
 
   @TempDir Path temp;
-  private final NodeRecords records = new NodeRecords();
+  private final NodeRecords records = new NodeRecords(System::nanoTime);
   private final List<JsonObject> sent = new ArrayList<>();
   private final AtomicLong now = new AtomicLong();
 
@@ -144,7 +145,13 @@ class FrozenRecordMessagesTest {
         new RecordFiles(
             new FileStore(Clock.systemUTC(), notice -> {}), temp, System.getLogger("test"));
     RecordExchange exchange =
-        new RecordExchange(sender, new HeardReleases(), records, files, now::get, new Random(1));
+        new RecordExchange(
+            new Scheduler(Clock.systemUTC(), now::get),
+            sender,
+            new HeardReleases(),
+            records,
+            files,
+            new Random(1));
     exchange.updateMembers(self, Catalog.of(members));
     return exchange;
   }

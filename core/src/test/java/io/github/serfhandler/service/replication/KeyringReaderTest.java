@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,8 @@ class KeyringReaderTest {
           reads.incrementAndGet();
           return file.current().decoded();
         };
-    try (KeyringReader reader = new KeyringReader(keys, System.getLogger("test"))) {
+    try (KeyringReader reader =
+        new KeyringReader(Scheduler.SYSTEM, keys, System.getLogger("test"))) {
       assertThat(reader.read(Duration.ofMinutes(1))).containsExactly(old.primary());
       assertThat(reader.cached()).containsExactly(old.primary());
       assertThat(reads).hasValue(1);

@@ -19,6 +19,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testing.Damage;
@@ -412,7 +413,13 @@ class NodeRecordsTest {
             return false;
           }
         };
-    return new RecordExchange(sender, new HeardReleases(), copies, files, () -> now, new Random(1));
+    return new RecordExchange(
+        new Scheduler(Clock.systemUTC(), () -> now),
+        sender,
+        new HeardReleases(),
+        copies,
+        files,
+        new Random(1));
   }
 
   /** A command trusts service records that the daemon wrote a moment ago. */
@@ -444,14 +451,16 @@ class NodeRecordsTest {
   void aDamagedFileIsIntactOrReported(@TempDir Path folder) throws Exception {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
     Supplier<RecordFiles> files = () -> new RecordFiles(store, folder, System.getLogger("test"));
-    LocalRecord own = files.get().restore(new NodeRecords(), new Random(1));
+    LocalRecord own = files.get().restore(new NodeRecords(System::nanoTime), new Random(1));
     records.put(
         own.update("n1", new TreeMap<>(Map.of("shop/web:80", service(State.WORKS, true))))
             .orElseThrow());
     files.get().keep(own, /* isUrgent= */ false);
     files.get().write(records, Set.of("n1"));
     Damage.assertIntactOrReported(
-        folder, "record.json", () -> files.get().restore(new NodeRecords(), new Random(1)).text());
+        folder,
+        "record.json",
+        () -> files.get().restore(new NodeRecords(System::nanoTime), new Random(1)).text());
     Damage.assertIntactOrReported(
         folder,
         "records",

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import io.github.serfhandler.testing.HeardReleases;
 import java.net.InetAddress;
@@ -317,7 +318,9 @@ final class RecordCluster {
 
     void start() {
       records = new NodeRecords(() -> now);
-      exchange = new RecordExchange(this, releases, records, disk, () -> now, random);
+      exchange =
+          new RecordExchange(
+              new Scheduler(Clock.systemUTC(), () -> now), this, releases, records, disk, random);
       nextTag = now;
       startedAt = now;
       later(random.nextLong(300 * MILLIS), this::look);

@@ -3,6 +3,8 @@ package io.github.serfhandler.service.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -14,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class SendQueueTest {
   private final RecordingLog log = new RecordingLog();
   private final AtomicLong now = new AtomicLong();
-  private final SendQueue queue = new SendQueue("test", now::get, log);
+  private final SendQueue queue =
+      new SendQueue(Scheduler.SYSTEM.worker(Activity.DIRECT_MESSAGES_TIME), now::get, log);
   private final List<String> sent = new CopyOnWriteArrayList<>();
   private volatile boolean hasKey;
 

@@ -22,6 +22,7 @@ import io.github.serfhandler.rollout.BatchResponse.State;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutQueue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.InMemorySource;
@@ -65,6 +66,11 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   private long now;
 
   @TempDir Path directory;
+
+  @Override
+  public Scheduler scheduler() {
+    return Scheduler.SYSTEM;
+  }
 
   @Override
   public AgentStats stats() {
@@ -221,7 +227,8 @@ class RollingSourceTest implements RolloutCoordinator.Host {
               Optional.empty(),
               List.of(),
               AcceptedEffects.NONE);
-      RolloutQueue queue = new RolloutQueue(this, options, Duration.ofSeconds(1), node.replica);
+      RolloutQueue queue =
+          new RolloutQueue(Scheduler.SYSTEM, this, options, Duration.ofSeconds(1), node.replica);
       List<Update> ended = new ArrayList<>();
       RolloutQueue.Owner owner =
           new RolloutQueue.Owner() {

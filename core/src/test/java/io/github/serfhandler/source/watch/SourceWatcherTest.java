@@ -923,7 +923,8 @@ class SourceWatcherTest {
       node.list();
       assertThat(node.content("shop/last")).isEqualTo("{}");
       Update deepest = node.newest("shop/depth64").orElseThrow();
-      assertThat(ConfigMessage.parse(ConfigMessage.of(deepest)).update()).isEqualTo(deepest);
+      assertThat(ConfigMessage.parse(ConfigMessage.of(deepest, true, false)).update())
+          .isEqualTo(deepest);
       assertThat(node.count("published")).isEqualTo(2);
       assertThat(node.warnings()).hasSize(4).allMatch(line -> line.contains(" is skipped: "));
     }

@@ -20,6 +20,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.InMemorySource;
 import io.github.serfhandler.testing.RecordingLog;
@@ -61,6 +62,7 @@ class SourcesTest {
         new Sources.PublishSettings(DeletePolicy.OFF, Optional.empty(), Optional.empty());
     try (Sources sources =
         new Sources(
+            Scheduler.SYSTEM,
             Map.of("memory", store),
             settings,
             new Replica(config, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),

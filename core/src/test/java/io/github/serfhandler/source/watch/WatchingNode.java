@@ -19,6 +19,8 @@ import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutQueue;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
@@ -115,6 +117,7 @@ final class WatchingNode implements AutoCloseable {
         host.map(
             leader ->
                 new RolloutQueue(
+                    Scheduler.SYSTEM,
                     leader,
                     new RolloutCoordinator.Options(
                         Rollout.SOAK,
@@ -125,7 +128,7 @@ final class WatchingNode implements AutoCloseable {
                         AcceptedEffects.NONE),
                     Duration.ofSeconds(1),
                     replica));
-    WorkerThread worker = new WorkerThread();
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
     Sources.PublishSettings settings = new Sources.PublishSettings(deletes, key, rollouts);
     Publisher publisher = new Publisher(client, Publisher.Limits.DEFAULT);
     Broadcaster broadcaster =
@@ -148,6 +151,7 @@ final class WatchingNode implements AutoCloseable {
           snapshot.load().ifPresent(lines::add);
           SourceWatcher opened =
               new SourceWatcher(
+                  new Scheduler(Clock.systemUTC(), () -> now),
                   other,
                   snapshot,
                   replica,
@@ -155,7 +159,6 @@ final class WatchingNode implements AutoCloseable {
                   worker,
                   settings,
                   preferred,
-                  () -> now,
                   log);
           replica.addListener(opened);
           return opened;

@@ -29,11 +29,11 @@ import io.github.serfhandler.network.metrics.MonitoringRoutes;
 import io.github.serfhandler.network.ui.Dashboard;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -55,6 +55,7 @@ final class ApiService implements PortService {
 
   private static final long CERTIFICATE_NANOS = Duration.ofMinutes(1).toNanos();
 
+  private final Scheduler scheduler;
   private final Settings settings;
   private final HttpServer server;
   private final ReasonQueries reasons;
@@ -77,7 +78,8 @@ final class ApiService implements PortService {
    * @param network supplies the parts of the daemon that the API serves
    * @throws IOException if the certificate cannot be used
    */
-  ApiService(Settings settings, NetworkServices network) throws IOException {
+  ApiService(Scheduler scheduler, Settings settings, NetworkServices network) throws IOException {
+    this.scheduler = scheduler;
     ConfigIndex configuration = network.configuration.index(settings); // Closed with the API.
     Supplier<SerfClient> agent = network::openClient;
     Supplier<@Nullable LocalPublisher> publisher = () -> network.backend.publisher().orElse(null);
@@ -97,25 +99,28 @@ final class ApiService implements PortService {
       server.openForDevelopment();
     }
     server.clientNetworks(
-        settings.value(SettingsTable.API_CLIENT_NETWORKS), new RejectedClients(LOG)::report);
+        settings.value(SettingsTable.API_CLIENT_NETWORKS),
+        new RejectedClients(scheduler, LOG)::report);
     this.reasons = network.clusterMonitor.reasons();
     this.api =
         new ConsulApi(
+            scheduler,
             settings.value(SettingsTable.API_NAMES),
             configuration,
             settings.value(SettingsTable.API_KV),
             reasons,
             LOG);
-    this.clusterEndpoints = new ClusterEndpoints(agent, () -> network.latest);
-    this.relay = new RelayRoutes(agent);
+    this.clusterEndpoints = new ClusterEndpoints(scheduler, agent, () -> network.latest);
+    this.relay = new RelayRoutes(scheduler, agent);
     api.publisher(publisher);
     api.onServiceRequested(network.clusterMonitor.reach()::recordLookup);
-    this.registration = new RegistrationApi(network.services, () -> network.latest);
+    this.registration = new RegistrationApi(scheduler, network.services, () -> network.latest);
     registration.awaitServing(() -> network.served.get());
     server.refreshHeader(
         ConsulApi.LAST_CONTACT, () -> Long.toString(network.silence.get().toMillis()));
     this.dashboard =
         new Dashboard(
+            scheduler,
             new Dashboard.Options(
                 Cli.version(),
                 settings.get(SettingsTable.CONFIG_FLEET).orElse(""),
@@ -133,7 +138,6 @@ final class ApiService implements PortService {
             agent,
             network.clusterMonitor,
             network.history,
-            Clock.systemUTC(),
             LOG);
     settings
         .get(SettingsTable.API_SOCKET)
@@ -209,7 +213,7 @@ final class ApiService implements PortService {
   private List<Problem> expiry() {
     Instant end =
         settings.get(SettingsTable.API_CERT_FILE).flatMap(TlsFiles::expiry).orElse(Instant.MAX);
-    Instant now = Instant.now();
+    Instant now = scheduler.clock().instant();
     if (end.isAfter(now.plus(EXPIRY_WARNING))) {
       return List.of();
     }

@@ -9,6 +9,7 @@ import io.github.serfhandler.network.dns.DnsServer;
 import io.github.serfhandler.network.dns.DnsSettings;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #refresh} and {@link #close} must not run concurrently.
  */
 final class DnsService implements PortService {
+  private final Scheduler scheduler;
   private final Settings settings;
   private final Consumer<String> asked;
   private final Map<Setting<InetSocketAddress>, Opener> openers = new LinkedHashMap<>();
@@ -41,7 +43,8 @@ final class DnsService implements PortService {
    *
    * @param asked receives the name of each service that is queried
    */
-  DnsService(Settings settings, Metrics metrics, Consumer<String> asked) {
+  DnsService(Scheduler scheduler, Settings settings, Metrics metrics, Consumer<String> asked) {
+    this.scheduler = scheduler;
     this.settings = settings;
     this.asked = asked;
     for (Setting<InetSocketAddress> listen :
@@ -80,6 +83,7 @@ final class DnsService implements PortService {
     }
     DnsServer server =
         DnsServer.start(
+            scheduler,
             new DnsSettings(
                 address,
                 settings.value(SettingsTable.DNS_DOMAIN),

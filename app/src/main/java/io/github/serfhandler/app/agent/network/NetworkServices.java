@@ -20,6 +20,8 @@ import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -45,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
   static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
 
+  private final Scheduler scheduler;
   private final List<Port> ports =
       List.of(
           new Port("api", List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET)),
@@ -57,7 +60,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   final ProblemList problems;
   final ClusterMonitor clusterMonitor;
   final History history;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private final Trigger updates = new Trigger();
 
   private volatile Settings settings = Settings.defaults();
@@ -87,12 +90,15 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
    * @param clusterMonitor queries other nodes for the API and the dashboard
    */
   public NetworkServices(
+      Scheduler scheduler,
       Metrics metrics,
       LocalServices services,
       LocalConfiguration configuration,
       ProblemList problems,
       ClusterMonitor clusterMonitor,
       History history) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.NETWORK_SERVICES);
     this.history = history;
     this.metrics = metrics;
     this.services = services;
@@ -134,7 +140,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     if (worker.isStarted()) {
       worker.signal();
     } else if (ports.stream().anyMatch(port -> port.listenSetting(next) != null)) {
-      worker.start("network-services", this::update, LOG);
+      worker.start(this::update, LOG);
     }
   }
 
@@ -266,8 +272,8 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     private void start(Settings next) throws IOException {
       PortService opened =
           group.equals("api")
-              ? new ApiService(next, NetworkServices.this)
-              : new DnsService(next, metrics, clusterMonitor.reach()::recordLookup);
+              ? new ApiService(scheduler, next, NetworkServices.this)
+              : new DnsService(scheduler, next, metrics, clusterMonitor.reach()::recordLookup);
       service = opened;
       // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.
       for (Snapshot shown = null; shown != latest; ) {

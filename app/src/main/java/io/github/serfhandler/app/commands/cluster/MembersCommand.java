@@ -21,6 +21,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.schedule.DaemonThreads;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,9 +138,7 @@ public final class MembersCommand implements Command.Work {
           new FutureTask<>(
               () ->
                   Factories.discovery(settings, files, store, configuration, distances, warnings));
-      Thread reader = new Thread(task, "guard-memory");
-      reader.setDaemon(true);
-      reader.start();
+      DaemonThreads.create("guard-memory", task).start();
       String name = agentName.isEmpty() ? client.stats().agentName() : agentName;
       List<Member> members = client.members();
       result = task.get().pass(name, members);

@@ -19,6 +19,7 @@ import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.testkit.FreePort;
@@ -43,12 +44,11 @@ import org.junit.jupiter.api.io.TempDir;
 class ApiTlsIT {
   private static final ClusterMonitor CLUSTER =
       new ClusterMonitor(
+          Scheduler.SYSTEM,
           () -> SerfClient.open(SerfClientOptions.defaults()),
           new GossipBudget(() -> new AgentStats(Map.of()), System::nanoTime, new Random(1)),
           new ProblemList(Clock.systemUTC()),
           "",
-          Clock.systemUTC(),
-          System::nanoTime,
           System.getLogger(ClusterMonitor.class.getName()));
 
   @TempDir static Path folder;
@@ -57,12 +57,13 @@ class ApiTlsIT {
 
   private final NetworkServices services =
       new NetworkServices(
+          Scheduler.SYSTEM,
           new Metrics(Clock.systemUTC(), System::nanoTime),
-          new LocalServices(Clock.systemUTC()),
-          new LocalConfiguration(),
+          new LocalServices(Scheduler.SYSTEM),
+          new LocalConfiguration(Scheduler.SYSTEM),
           new ProblemList(Clock.systemUTC()),
           CLUSTER,
-          new History(Clock.systemUTC()));
+          new History(Scheduler.SYSTEM));
   private final Path certificate = folder.resolve("api.pem");
   private final Path key = folder.resolve("api.key");
   private final int port = FreePort.find();

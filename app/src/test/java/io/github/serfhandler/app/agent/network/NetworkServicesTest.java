@@ -23,6 +23,7 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testkit.FreePort;
 import java.io.File;
@@ -48,12 +49,11 @@ import org.junit.jupiter.api.Test;
 class NetworkServicesTest {
   private static final ClusterMonitor CLUSTER =
       new ClusterMonitor(
+          Scheduler.SYSTEM,
           () -> SerfClient.open(SerfClientOptions.defaults()),
           new GossipBudget(() -> new AgentStats(Map.of()), System::nanoTime, new Random(1)),
           new ProblemList(Clock.systemUTC()),
           "",
-          Clock.systemUTC(),
-          System::nanoTime,
           System.getLogger(ClusterMonitor.class.getName()));
 
   private static Settings listen(int port, String products) {
@@ -71,12 +71,13 @@ class NetworkServicesTest {
 
   private static NetworkServices services() {
     return new NetworkServices(
+        Scheduler.SYSTEM,
         new Metrics(Clock.systemUTC(), System::nanoTime),
-        new LocalServices(Clock.systemUTC()),
-        new LocalConfiguration(),
+        new LocalServices(Scheduler.SYSTEM),
+        new LocalConfiguration(Scheduler.SYSTEM),
         new ProblemList(Clock.systemUTC()),
         CLUSTER,
-        new History(Clock.systemUTC()));
+        new History(Scheduler.SYSTEM));
   }
 
   @Test

@@ -164,8 +164,9 @@ class CatalogCommandsTest {
             member("b", 2, MemberStatus.FAILED, "svc", "p/web:80"));
     MassLossGuard guard = new MassLossGuard(GuardSettings.DEFAULT, GuardState.EMPTY);
     ProductSubscription subscription = ProductSubscription.of(List.of("p"), List.of());
-    guard.pass(Catalog.of(before), subscription, NOW);
-    guard.pass(Catalog.of(after), subscription, NOW.plusSeconds(1));
+    guard.pass(Catalog.of(before), subscription, MassLossGuard.Own.UNKNOWN, false, NOW);
+    guard.pass(
+        Catalog.of(after), subscription, MassLossGuard.Own.UNKNOWN, false, NOW.plusSeconds(1));
     assertThat(rows(Catalog.of(after), guard.state(), NOW))
         .extracting(row -> row.verdict().status().word())
         .containsExactly("held", "held");

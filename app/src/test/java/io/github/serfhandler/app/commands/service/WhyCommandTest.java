@@ -9,6 +9,7 @@ import io.github.serfhandler.app.control.CommandRoutes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -19,7 +20,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -188,7 +188,7 @@ class WhyCommandTest {
         """;
     Path file = conf.resolve("web.conf");
     Files.writeString(conf.resolve(".serf-handler/files.json"), status.formatted(file, "old news"));
-    LocalServices services = new LocalServices(Clock.systemUTC());
+    LocalServices services = new LocalServices(Scheduler.SYSTEM);
     services.open(Factories.store(notice -> {}), conf);
     services.adopt(new ServiceTags(Map.of()));
     Path socket = conf.resolve("api.sock");
@@ -214,7 +214,14 @@ class WhyCommandTest {
   private static HttpServer server(Path socket) {
     InetSocketAddress port = new InetSocketAddress("127.0.0.1", 0);
     return new HttpServer(
-            new HttpServer.Options(port, Optional.empty(), 1000), System.getLogger("test"))
+            new HttpServer.Options(
+                port,
+                Optional.empty(),
+                1000,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            System.getLogger("test"))
         .socket(socket, List.of());
   }
 

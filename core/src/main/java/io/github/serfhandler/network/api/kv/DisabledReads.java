@@ -5,6 +5,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.kv.KvMapping;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -25,13 +26,15 @@ final class DisabledReads {
   /** Less than the time for which {@code status} shows an incident. */
   private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
+  private final Scheduler scheduler;
   private final Logger log;
   private final Set<String> names = new HashSet<>();
 
   /** The time of the last report, by whether it was a warning. */
   private final Map<Boolean, Long> reportedAt = new HashMap<>();
 
-  DisabledReads(Logger log) {
+  DisabledReads(Scheduler scheduler, Logger log) {
+    this.scheduler = scheduler;
     this.log = log;
   }
 
@@ -48,7 +51,7 @@ final class DisabledReads {
     String name = key.replaceFirst(",[^/]*/", "/");
     boolean exists =
         names.stream().anyMatch(one -> isPrefix ? one.startsWith(name) : one.equals(name));
-    long now = System.nanoTime();
+    long now = scheduler.nanoTime();
     if (now - reportedAt.getOrDefault(exists, now - INTERVAL_NANOS) >= INTERVAL_NANOS) {
       reportedAt.put(exists, now);
       String summary =

@@ -21,7 +21,8 @@ import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.network.api.ResponseWriter;
 import io.github.serfhandler.network.api.kv.KeyTable.Item;
 import io.github.serfhandler.network.api.kv.KeyTable.Pair;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -54,20 +55,22 @@ public final class KeyValues implements AutoCloseable {
   private final KeyWriter writer;
 
   /** Reads values one at a time, because a few large values at once would exhaust the heap. */
-  private final ExecutorService reader = WorkerThread.executor("api-values", Integer.MAX_VALUE);
+  private final ExecutorService reader;
 
   /**
    * Reads values one at a time for requests with {@code recurse} or {@code keys}, so that they do
    * not delay single-key requests.
    */
-  private final ExecutorService bulkReader = WorkerThread.executor("api-all", Integer.MAX_VALUE);
+  private final ExecutorService bulkReader;
 
   /** Creates the endpoints. The view is closed with them. */
-  public KeyValues(KeyView view) {
+  public KeyValues(Scheduler scheduler, KeyView view) {
+    this.reader = scheduler.executor(Activity.API_VALUES, Integer.MAX_VALUE);
+    this.bulkReader = scheduler.executor(Activity.API_ALL, Integer.MAX_VALUE);
     this.view = view;
     this.index = view.index();
     this.store = index.store();
-    this.writer = new KeyWriter(view);
+    this.writer = new KeyWriter(scheduler, view);
   }
 
   /**

@@ -22,7 +22,9 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.kv.KeyTable.Pair;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.UncheckedIOException;
@@ -30,7 +32,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -78,13 +79,14 @@ public final class KeyView implements AutoCloseable {
   /** The prefix of each key's alias. */
   private static final String PREFIX = KvMapping.ALIAS_FOLDER;
 
+  private final Scheduler scheduler;
   private final ConfigStore store;
   private final boolean isEnabled;
   private final ConfigIndex index;
   private final DisabledReads disabledReads;
   private volatile KeyTable table = new KeyTable(new TreeMap<>(), 1, 1);
   private final System.Logger log;
-  private final WorkerThread worker = WorkerThread.shared();
+  private final WorkerThread worker;
   private volatile BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener = (keys, news) -> {};
 
   /** The products whose keys are served; null until the Serf agent responds. */
@@ -137,22 +139,24 @@ public final class KeyView implements AutoCloseable {
    * @param index the index of the configuration store; closed with this object
    * @param isEnabled false to disable the key-value API
    */
-  public KeyView(ConfigIndex index, boolean isEnabled, System.Logger log) {
+  public KeyView(Scheduler scheduler, ConfigIndex index, boolean isEnabled, System.Logger log) {
+    this.scheduler = scheduler;
+    this.worker = scheduler.worker(Activity.API_CONFIGURATION);
     this.store = index.store();
     this.isEnabled = isEnabled;
     this.index = index;
     index.follow(worker::signal);
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    this.indexes = new KeyIndexes(files, store.folder(), Instant.now(), log);
+    this.indexes = new KeyIndexes(files, store.folder(), scheduler.clock().instant(), log);
     this.externalChange = store.externalChange();
     this.log = log;
-    this.disabledReads = new DisabledReads(log);
+    this.disabledReads = new DisabledReads(scheduler, log);
     this.ownProductsFile = new StateFile(files, store.folder(), OWN_PRODUCTS_FILE, log);
     Set<String> last = ownProductsFile.read(Set.of(), KeyView::parseProducts);
     this.ownProducts = last.isEmpty() ? null : last;
     written(null); // Writes wait for the first scan.
     store.onStored(this::written);
-    worker.start("api-configuration", this::refresh, log);
+    worker.start(this::refresh, log);
   }
 
   /** Sets a listener that receives the configuration index after each refresh. */
@@ -320,7 +324,7 @@ public final class KeyView implements AutoCloseable {
   /** Makes later requests for a key wait until it has been read again. */
   void written(@Nullable Key key) {
     if (isEnabled) {
-      written.add(new Written(key, System.nanoTime(), new CompletableFuture<>()));
+      written.add(new Written(key, scheduler.nanoTime(), new CompletableFuture<>()));
       worker.signal();
     }
   }
@@ -342,7 +346,8 @@ public final class KeyView implements AutoCloseable {
     }
     List<Written> awaited = written.stream().filter(one -> mayBeIn(selection, one.key)).toList();
     if (awaited.isEmpty()
-        || awaited.stream().anyMatch(one -> System.nanoTime() - one.nanos > MAX_DELAY.toNanos())) {
+        || awaited.stream()
+            .anyMatch(one -> scheduler.nanoTime() - one.nanos > MAX_DELAY.toNanos())) {
       return CompletableFuture.completedFuture(awaited.isEmpty());
     }
     return CompletableFuture.allOf(

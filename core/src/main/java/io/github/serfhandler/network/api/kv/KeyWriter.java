@@ -16,7 +16,8 @@ import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Scheduler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -43,10 +44,11 @@ final class KeyWriter implements AutoCloseable {
   private static final String ORIGIN = "api";
 
   private final KeyView keys;
-  private final ExecutorService executor = WorkerThread.executor("api-keys", MAX_WRITES);
+  private final ExecutorService executor;
   private volatile Supplier<@Nullable LocalPublisher> publisher = () -> null;
 
-  KeyWriter(KeyView keys) {
+  KeyWriter(Scheduler scheduler, KeyView keys) {
+    this.executor = scheduler.executor(Activity.API_KEYS, MAX_WRITES);
     this.keys = keys;
   }
 

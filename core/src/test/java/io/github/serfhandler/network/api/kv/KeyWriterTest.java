@@ -20,6 +20,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -91,13 +92,22 @@ class KeyWriterTest {
                     ? Optional.of("port is not allowed")
                     : Optional.empty());
     replica.share(Set.of("shop"));
-    view = new KeyView(new ConfigIndex(store, Clock.systemUTC()), showsKeys, log);
-    keys = new KeyValues(view);
+    view = new KeyView(Scheduler.SYSTEM, new ConfigIndex(store, Clock.systemUTC()), showsKeys, log);
+    keys = new KeyValues(Scheduler.SYSTEM, view);
     view.products(Set.of("shop"), List.of("shop"), Set.of());
     view.cluster(Set.of("shop", "blog"), "shop");
     keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server = new HttpServer(new HttpServer.Options(anyPort, Optional.of(TOKEN), 100), log);
+    server =
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                Optional.of(TOKEN),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            log);
     keys.addTo(server);
     CountDownLatch isRead = new CountDownLatch(1);
     view.listener((index, refreshed) -> isRead.countDown());
@@ -306,7 +316,15 @@ class KeyWriterTest {
     server.close();
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
-        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 100), new RecordingLog());
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                Optional.empty(),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     keys.addTo(server);
     server.start();
     for (String route : server.routes()) {
@@ -418,7 +436,15 @@ class KeyWriterTest {
     server.close();
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
-        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 100), new RecordingLog());
+        new HttpServer(
+            new HttpServer.Options(
+                anyPort,
+                Optional.empty(),
+                100,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            new RecordingLog());
     keys.addTo(server);
     server.start();
     assertThat(get("config/mail/data")).isEqualTo("a:2");
