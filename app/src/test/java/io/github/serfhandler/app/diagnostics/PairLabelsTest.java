@@ -1,7 +1,5 @@
 package io.github.serfhandler.app.diagnostics;
 
-import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.json.JsonValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
@@ -9,8 +7,10 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Path;

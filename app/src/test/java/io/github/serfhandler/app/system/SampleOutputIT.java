@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -72,6 +73,17 @@ class SampleOutputIT {
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
+
+  /** HAProxy detaches itself, so it would outlive the other programs. */
+  @AfterEach
+  void stopHaproxy() throws IOException {
+    Path pid = temp.resolve("pid");
+    if (Files.exists(pid)) {
+      for (String line : Files.readAllLines(pid)) {
+        ProcessHandle.of(Long.parseLong(line)).ifPresent(ProcessHandle::destroy);
+      }
+    }
+  }
 
   @Test
   void samplesMatchTheOutputOfACluster() throws IOException {

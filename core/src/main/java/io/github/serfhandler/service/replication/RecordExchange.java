@@ -553,7 +553,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         own.record().ifPresent(record -> announce(record, now));
       }
       next = Math.min(repeat(now), sendRequests(now));
-      if (!own.isRestored()) {
+      if (!own.isRestored() && responses.hasRequests()) {
         responses.send(now, (request, message) -> respond(request, message, now));
       }
       next = Math.min(next, sendProbes(now));
