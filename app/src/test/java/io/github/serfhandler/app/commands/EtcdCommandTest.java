@@ -113,6 +113,11 @@ class EtcdCommandTest {
     List<String> all = new ArrayList<>(List.of("etcd", "--conf-dir=" + temp.resolve("conf")));
     all.addAll(List.of(args));
     int status = cli.run(all.toArray(new String[0]));
+    // The next run may use another cluster, and must not skip the nodes that were silent here.
+    for (String node : List.of("node1", "node2", "node10")) {
+      boolean unused =
+          temp.resolve("conf/.serf-handler/etcd/shop/.silent-" + node).toFile().delete();
+    }
     return new Run(status, out.toString(UTF_8), err.toString(UTF_8));
   }
 
