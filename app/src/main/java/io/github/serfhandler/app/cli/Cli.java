@@ -77,7 +77,15 @@ public final class Cli {
   /** Runs the command that the arguments name, and returns its exit status. */
   public int run(String[] args) {
     typed = args.clone();
-    int status = dispatch(args);
+    // Other threads may keep the heap so full that even reporting the error fails.
+    byte[] lastResort = (PROGRAM + ": " + outOfMemory() + "\n").getBytes(StandardCharsets.UTF_8);
+    int status;
+    try {
+      status = dispatch(args);
+    } catch (OutOfMemoryError e) {
+      err.write(lastResort, 0, lastResort.length);
+      status = ExitStatus.FAILED;
+    }
     out.flush();
     err.flush();
     return status;
