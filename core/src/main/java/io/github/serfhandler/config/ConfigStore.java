@@ -214,7 +214,7 @@ public final class ConfigStore {
    * @throws RejectedException also if the file would be too long or there are too many keys
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
-    return store(List.of(update), origin, /* replacesSameNumber= */ true).singleResult();
+    return store(List.of(update), origin, Version.MAX_NUMBER).singleResult();
   }
 
   /**
@@ -225,10 +225,11 @@ public final class ConfigStore {
    */
   public List<UpdateResult> applyAll(List<Update> updates, String origin)
       throws InterruptedException {
-    return store(updates, origin, /* replacesSameNumber= */ true).results();
+    return store(updates, origin, Version.MAX_NUMBER).results();
   }
 
-  UpdateTransaction store(List<Update> updates, String origin, boolean replacesSameNumber)
+  /** Stores updates; see {@link UpdateTransaction#add}. */
+  UpdateTransaction store(List<Update> updates, String origin, long base)
       throws InterruptedException {
     // Avoids Instant.toString, which loads a formatter and takes longer than the whole update.
     String time = LocalDateTime.ofEpochSecond(clock.millis() / 1000, 0, ZoneOffset.UTC).toString();
@@ -238,7 +239,7 @@ public final class ConfigStore {
           new UpdateTransaction(
               this, files, Math.max(1, history), time, KeyHistoryFile.origin(origin));
       for (Update update : updates) {
-        transaction.add(update, replacesSameNumber);
+        transaction.add(update, base);
       }
       transaction.commit();
       return transaction;

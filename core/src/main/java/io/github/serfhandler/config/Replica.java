@@ -323,12 +323,17 @@ public final class Replica {
    * @throws StoreException if a file cannot be written
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
-    return apply(update, check(update, origin, false), /* replacesSameNumber= */ true);
+    return apply(update, check(update, origin, false), Version.MAX_NUMBER);
   }
 
   /** Applies an update unless its version number is taken, and returns whether it did. */
   public boolean applyFirst(Update update, String origin) throws InterruptedException {
-    return apply(update, check(update, origin, false), /* replacesSameNumber= */ false).changed();
+    return applyAfter(update.version().number() - 1, update, origin);
+  }
+
+  /** Applies an update unless a number above {@code base} is stored, and returns whether it did. */
+  public boolean applyAfter(long base, Update update, String origin) throws InterruptedException {
+    return apply(update, check(update, origin, false), base).changed();
   }
 
   /**
@@ -336,15 +341,13 @@ public final class Replica {
    * that it was received.
    */
   public UpdateResult received(Update update, String origin) throws InterruptedException {
-    return apply(update, check(update, origin, true), /* replacesSameNumber= */ true);
+    return apply(update, check(update, origin, true), Version.MAX_NUMBER);
   }
 
-  private UpdateResult apply(Update update, String origin, boolean replacesSameNumber)
-      throws InterruptedException {
-
+  private UpdateResult apply(Update update, String origin, long base) throws InterruptedException {
     UpdateResult result;
     try {
-      result = store.store(List.of(update), origin, replacesSameNumber).singleResult();
+      result = store.store(List.of(update), origin, base).singleResult();
     } catch (StoreException e) {
       missed(update.key(), update.version(), String.valueOf(e.getMessage()));
       throw e;

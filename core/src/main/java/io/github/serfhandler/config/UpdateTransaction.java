@@ -65,17 +65,21 @@ final class UpdateTransaction {
     return results.get(0);
   }
 
-  /** Adds an update; if that fails, its result says why. */
-  void add(Update update, boolean replacesSameNumber) {
+  /**
+   * Adds an update; if that fails, its result says why.
+   *
+   * @param base the highest version number that the update may replace
+   */
+  void add(Update update, long base) {
     try {
-      compareAndAdd(update, replacesSameNumber);
+      compareAndAdd(update, base);
     } catch (RejectedException | StoreException e) {
       failure = e;
       results.add(UpdateResult.error(update, e));
     }
   }
 
-  private void compareAndAdd(Update update, boolean replacesSameNumber) {
+  private void compareAndAdd(Update update, long base) {
     Key key = update.key();
     if (pendingKeys.contains(key) || pendingBytes > MAX_PENDING_BYTES) {
       commit();
@@ -91,7 +95,7 @@ final class UpdateTransaction {
     }
     VisibleFile file = stored.file();
     Version version = stored.version();
-    if (!replacesSameNumber && version != null && version.number() == update.version().number()) {
+    if (version != null && version.number() > base) {
       results.add(new UpdateResult(Result.OLDER_OR_EQUAL, version, Optional.empty()));
       return;
     }

@@ -100,17 +100,19 @@ public final class LocalPublisher {
     }
     Update signed = signer.apply(update);
     broadcaster.requireSendable(signed);
+    long base = newest.map(Version::number).orElse(-1L);
     boolean isStored;
     try (VersionClaim claim = new VersionClaim(replica.store())) {
       isStored =
-          claim.acquire(signed, CLAIM_TIMEOUT).isEmpty() && replica.applyFirst(signed, origin);
+          claim.acquire(signed, CLAIM_TIMEOUT).isEmpty()
+              && replica.applyAfter(base, signed, origin);
     } catch (StoreException e) {
       if (replica.store().hasRecord(key)) {
         uncertain.add(key);
       }
       throw e;
     }
-    if (!isStored) { // Another publisher has taken the number.
+    if (!isStored) { // Another version has arrived since the condition was tested.
       return !newest.equals(replica.store().newest(key))
           && publish(key, content, condition, origin);
     }

@@ -1,6 +1,7 @@
 package io.github.serfhandler.config.publish;
 
 import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.Directories;
@@ -12,19 +13,23 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to publish one version number of a key from this node. Not thread-safe.
+ * The right to publish the next version of a key from this node. Not thread-safe.
  *
  * <p>A command's update reaches the store only after a detour through Serf. Without a claim,
  * another command or the API could use the same number meanwhile, and one of two confirmed changes
- * would be lost. The claim is a lock on one byte of {@code publish.lock}, so it ends with its
- * process. A process must hold only one at a time, because closing the file releases all of its
- * locks.
+ * would be lost. Publishers do not always agree on the next number: after a failed write of version
+ * 2, the API may choose 3 while a command chooses 2. A claim therefore also includes the number
+ * that directly follows the stored version.
+ *
+ * <p>Each number is a lock on one byte of {@code publish.lock}, so the claim ends with its process.
+ * A process must hold only one at a time, because closing the file releases all of its locks.
  */
 public final class VersionClaim implements AutoCloseable {
 
@@ -32,6 +37,7 @@ public final class VersionClaim implements AutoCloseable {
 
   private final ConfigStore store;
   private final Path file;
+  private final Set<Long> held = new HashSet<>();
   private @Nullable FileChannel channel;
 
   /** Creates a claim that holds nothing yet. */
@@ -41,20 +47,24 @@ public final class VersionClaim implements AutoCloseable {
   }
 
   /**
-   * Claims the number of an update. While another publisher has it, this waits until that one has
-   * stored its version or given up.
+   * Claims the number of an update. While another publisher of the key has a claim, this waits
+   * until that one has stored its version or given up.
    *
    * @return the stored version that has taken the number; empty if the caller may publish
    * @throws StoreException if the other publisher does neither in time
    */
   public Optional<Version> acquire(Update update, Duration timeout) throws InterruptedException {
     long number = update.version().number();
+    Key key = update.key();
     long start = System.nanoTime();
     while (true) {
-      boolean isHeld = tryLock(Integer.toUnsignedLong((update.key() + " " + number).hashCode()));
-      Optional<Version> taken = store.newest(update.key()).filter(one -> one.number() >= number);
-      if (isHeld || taken.isPresent()) {
-        return taken;
+      Optional<Version> stored = store.newest(key);
+      long next = stored.map(Version::number).orElse(0L) + 1;
+      if (stored.isPresent() && next > number) {
+        return stored;
+      }
+      if (tryLock(key, next) && tryLock(key, number) && stored.equals(store.newest(key))) {
+        return Optional.empty();
       }
       if (System.nanoTime() - start > timeout.toNanos()) {
         throw new StoreException(
@@ -67,12 +77,16 @@ public final class VersionClaim implements AutoCloseable {
   }
 
   @SuppressWarnings("resource") // Closing the channel releases the lock.
-  private boolean tryLock(long position) {
+  private boolean tryLock(Key key, long number) {
+    long position = Integer.toUnsignedLong((key + " " + number).hashCode());
     try {
       if (channel == null) {
         channel = Directories.open(file, "rw-------", Set.of(StandardOpenOption.WRITE));
       }
-      return channel.tryLock(position, 1, /* shared= */ false) != null;
+      if (!held.contains(position) && channel.tryLock(position, 1, /* shared= */ false) != null) {
+        held.add(position);
+      }
+      return held.contains(position);
     } catch (OverlappingFileLockException e) {
       return false;
     } catch (IOException e) {

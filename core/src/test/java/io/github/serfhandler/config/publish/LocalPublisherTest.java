@@ -1,6 +1,7 @@
 package io.github.serfhandler.config.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.ConfigStore;
@@ -23,6 +24,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -177,6 +179,20 @@ class LocalPublisherTest {
     assertThat(publisher.publish(DB, content, Optional::isEmpty, "api")).isTrue();
     assertThat(publisher.publish(DB, content, Optional::isEmpty, "api")).isFalse();
     assertThat(sent).hasSize(1);
+  }
+
+  @Test
+  void testsTheConditionAgainIfAVersionArrivesMeanwhile() throws Exception {
+    publish("{\"a\": 1}");
+    Optional<Version> base = Optional.of(newest());
+    Predicate<Optional<Version>> condition =
+        newest -> {
+          assertThatCode(() -> replica.apply(Update.ofDeletion(DB, 2), "query"))
+              .doesNotThrowAnyException();
+          return newest.equals(base);
+        };
+    assertThat(publisher.publish(DB, Optional.of(object("{}")), condition, "api")).isFalse();
+    assertThat(newest()).isEqualTo(Version.ofDeletion(2));
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.LocalPublisher;
@@ -59,6 +60,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests writes to the KV API, in the request sequences that Consul's clients use. */
@@ -615,11 +617,15 @@ class KeyWriterTest {
     assertThat(watch.get(60, SECONDS)).isGreaterThan(unrelated);
   }
 
-  @Test
-  void aCasDoesNotUseTheNumberThatACommandIsPublishing() throws Exception {
+  /** After a failed write, either publisher may skip the number of that write. */
+  @ParameterizedTest
+  @CsvSource({"2, 2", "2, 3", "3, 2"})
+  void aCasWaitsForACommandThatIsPublishing(long commandNumber, long casNumber) throws Exception {
+    Key key = new Key("shop", "db");
     assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    publishWith(new Replica(store, Trust.EVERYONE, update -> Optional.empty()), key, casNumber);
     String path = "shop/db?cas=" + modifyIndex("shop/db");
-    Update command = Update.of(new Key("shop", "db"), 2, JsonObject.EMPTY);
+    Update command = Update.of(key, commandNumber, JsonObject.EMPTY);
     FutureTask<String> cas = new FutureTask<>(() -> put(path, "{'a': 2}"));
     try (VersionClaim claim = new VersionClaim(store)) {
       assertThat(claim.acquire(command, Duration.ZERO)).isEmpty();
@@ -638,9 +644,17 @@ class KeyWriterTest {
     }
   }
 
+  /** Makes the API publish through a replica whose next version of a key has the given number. */
+  private void publishWith(Replica replica, Key key, long number) {
+    replica.keep("shop");
+    replica.missed(key, Version.ofDeletion(number - 1), "the disk has failed");
+    keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
+  }
+
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aVersionThatArrivesDuringTheValidationComesFirst(boolean isCas) throws Exception {
+  @CsvSource({"true, 2", "true, 3", "false, 2", "false, 3"})
+  void aVersionThatArrivesDuringTheValidationComesFirst(boolean isCas, long number)
+      throws Exception {
     Key key = new Key("shop", "db");
     assertThat(put("shop/db", "{}")).isEqualTo("true");
     Replica replica =
@@ -651,8 +665,7 @@ class KeyWriterTest {
               var unused = store.apply(Update.ofDeletion(key, 2), "gossip");
               return Optional.empty();
             });
-    replica.keep("shop");
-    keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
+    publishWith(replica, key, number);
     assertThat(put("shop/db" + (isCas ? "?cas=" + modifyIndex("shop/db") : ""), "{'a': 1}"))
         .isEqualTo(String.valueOf(!isCas));
     assertThat(store.newest(key).orElseThrow().number()).isEqualTo(isCas ? 2 : 3);
