@@ -20,7 +20,7 @@ jobs:
             run: scripts/checks/check-applications
           - name: clients
             apt: npm python3-venv
-            conda: nomad=1.6.3 prometheus=2.34.0 vault=1.21.4
+            conda: nomad=1.11.3 prometheus=2.34.0 vault=2.0.1
             run: scripts/checks/check-clients
           - name: consul-move
             apt: dnsmasq-base
