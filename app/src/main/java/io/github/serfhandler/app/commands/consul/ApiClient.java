@@ -79,7 +79,7 @@ record ApiClient(
             .orElseThrow(
                 () ->
                     new IOException(
-                        "serf-handler is not running with api.socket; run serf-handler init or join first"));
+                        "serf-handler is not running with api.socket; wait until it has started, or run serf-handler init or join first"));
     return new ApiClient(
         "serf-handler at " + socket, UnixDomainSocketAddress.of(socket), null, Map.of());
   }

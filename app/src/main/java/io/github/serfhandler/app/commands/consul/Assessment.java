@@ -26,7 +26,7 @@ record Assessment(ConsulAgent consul, Settings settings, Findings findings) {
     findings.inspect(this::keys, "keys");
     findings.step(
         "fail-open",
-        "if all instances of a service fail, serf-handler keeps them in rotation",
+        "if a service has several instances and all fail, serf-handler keeps them in rotation",
         "For Consul's behaviour, set on every node: fail_open: off");
     if ((text(consul.config(), "Version") + "+" + text(consul.config(), "VersionMetadata"))
         .contains("+ent")) {

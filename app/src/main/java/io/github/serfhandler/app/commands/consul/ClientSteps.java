@@ -29,13 +29,7 @@ import java.util.stream.Stream;
  */
 record ClientSteps(
     ConsulAgent consul, ConsulDirectories files, Settings settings, Findings findings) {
-  private static final String CREATE_TOKEN =
-      """
-      $ test -s /etc/serf-handler/api.token || od -vAn -N32 -tx1 /dev/urandom | tr -dc 0-9a-f | install -m 640 -g serf-handler /dev/stdin /etc/serf-handler/api.token
-      %s
-      Every client of this machine must then send that token, as in CONSUL_HTTP_TOKEN, except to read the catalog from api.client_networks.
-      """
-          .formatted(commandToSet("api.token_file", "/etc/serf-handler/api.token"));
+  private static final String TOKEN_FILE = "/etc/serf-handler/api.token";
 
   void run() throws IOException, InterruptedException {
     identity();
@@ -52,6 +46,19 @@ record ClientSteps(
   private static String commandToSet(String key, String value) {
     return "$ echo '%1$s: %2$s' | install -D -m 644 /dev/stdin %3$s.d/%1$s.yml && systemctl try-reload-or-restart serf-handler"
         .formatted(key, value, NodeFiles.SETTINGS);
+  }
+
+  /** With ACLs, Consul would reject a random token, which clients send from before the switch. */
+  private String tokenStep() {
+    String creation =
+        consul.visibility() == ConsulAgent.Visibility.NO_ACLS
+            ? "$ test -s %1$s || od -vAn -N32 -tx1 /dev/urandom | tr -dc 0-9a-f | install -m 640 -g serf-handler /dev/stdin %1$s"
+            : "Create a token in Consul with the policies of all clients of this machine. Save its SecretID in %s, with the group serf-handler and mode 640, and then run:";
+    return String.join(
+        "\n",
+        creation.formatted(TOKEN_FILE),
+        commandToSet("api.token_file", TOKEN_FILE),
+        "Every client of this machine must then send that token, as in CONSUL_HTTP_TOKEN, except to read the catalog from api.client_networks.");
   }
 
   private void identity() throws InterruptedException {
@@ -110,7 +117,7 @@ record ClientSteps(
           "remote-registrations",
           "these services seem to register from containers or other machines, which needs a token: "
               + Findings.names(foreign),
-          CREATE_TOKEN);
+          tokenStep());
     }
   }
 
@@ -130,7 +137,7 @@ record ClientSteps(
       findings.step(
           "acls",
           "tokens and policies do not move; without api.token_file, every local user can read keys and register services",
-          "To restrict that, set api.token_file, and give that one token to the node's clients.");
+          "To restrict that, set api.token_file, and give that one token to the node's clients. Until the switch, it must also be a valid token of Consul.");
     }
     if (Listeners.hasToken(settings)) {
       findings.step(
@@ -142,7 +149,7 @@ record ClientSteps(
       findings.step(
           "kv-writers",
           "Consul does not show who writes keys; without a token, writes will get status 403, except root's at api.socket",
-          "Only if clients write keys on this machine:\n" + CREATE_TOKEN);
+          "Only if clients write keys on this machine:\n" + tokenStep());
     }
     if (!settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty()
         && settings.isDefault(SettingsTable.SIGNING_KEY_FILE)) {

@@ -41,7 +41,7 @@ record ConsulAgent(
   static final String OWN_SERVICE = "consul";
 
   static final String TOKEN_STEP =
-      "Set CONSUL_HTTP_TOKEN to a token that has only the policy global-management.";
+      "Set CONSUL_HTTP_TOKEN to a token that has only the policy global-management.\nIf only the servers enable ACLs, this agent cannot verify the token; confirm it with --accept=acls.";
   private static final String MANAGEMENT_POLICY = "00000000-0000-0000-0000-000000000001";
   private static final String READ_ONLY_POLICY = "00000000-0000-0000-0000-000000000002";
 
@@ -54,11 +54,19 @@ record ConsulAgent(
     PARTIAL
   }
 
-  static ConsulAgent read(ApiClient api) throws IOException, InterruptedException {
+  /**
+   * Reads the agent.
+   *
+   * @param isTokenConfirmed whether the operator has confirmed a management token, which applies
+   *     only if the agent cannot verify it
+   */
+  static ConsulAgent read(ApiClient api, boolean isTokenConfirmed)
+      throws IOException, InterruptedException {
     JsonObject self = api.object("/v1/agent/self");
     if (ApiClient.isSerfHandler(self)) {
       throw new IOException(
-          api + " is serf-handler itself, so this machine has already been switched");
+          api
+              + " is serf-handler itself; unless this machine has been switched, stop serf-handler, restart Consul, and start serf-handler again");
     } else if (!isSet(field(self, "DebugConfig"), "DNSDomain")) {
       throw new IOException(api + " does not show the configuration of a Consul agent");
     }
@@ -66,10 +74,11 @@ record ConsulAgent(
     Map<String, JsonValue> checks = api.object("/v1/agent/checks").members();
     // A service that has deregistered in between would seem to have no checks.
     services.keySet().retainAll(api.object("/v1/agent/services").members().keySet());
-    return new ConsulAgent(api, self, readVisibility(api), services, checks);
+    return new ConsulAgent(api, self, readVisibility(api, isTokenConfirmed), services, checks);
   }
 
-  private static Visibility readVisibility(ApiClient api) throws IOException, InterruptedException {
+  private static Visibility readVisibility(ApiClient api, boolean isTokenConfirmed)
+      throws IOException, InterruptedException {
     try {
       JsonObject token = api.object("/v1/acl/token/self");
       List<String> policies = ConsulJson.column(items(token, "Policies"), "ID");
@@ -80,7 +89,11 @@ record ConsulAgent(
       }
       return policies.contains(MANAGEMENT_POLICY) ? Visibility.MANAGEMENT : Visibility.READ_ONLY;
     } catch (ApiClient.Rejection e) {
-      return e.status == 401 && serversHaveNoAcls(api) ? Visibility.NO_ACLS : Visibility.PARTIAL;
+      boolean isDisabledHere = e.status == 401;
+      if (isDisabledHere && serversHaveNoAcls(api)) {
+        return Visibility.NO_ACLS;
+      }
+      return isDisabledHere && isTokenConfirmed ? Visibility.MANAGEMENT : Visibility.PARTIAL;
     }
   }
 

@@ -43,7 +43,7 @@ final class CopyPlan {
       Set.of(
           "token", "id", "checkid", "name", "serviceid", "namespace", "partition", "outputmaxsize");
   static final String READ_STEP =
-      "Run this command as root, with the option --consul-config for each -config-dir and -config-file of Consul.";
+      "Run this command as root, with the option --consul-config for each -config-dir and -config-file of Consul. If it has none, name an empty directory.";
 
   /** The contents of definition files, by service ID. The empty ID has the node checks. */
   final Map<String, JsonObject> definitions = new TreeMap<>();

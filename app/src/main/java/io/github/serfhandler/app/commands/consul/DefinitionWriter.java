@@ -65,7 +65,7 @@ record DefinitionWriter(
     }
     SystemFile settings =
         SettingsEditor.withContent(
-            machine, new SettingsEditor(file, findings).edit(consul, directory));
+            machine, new SettingsEditor(file).edit(consul, directory, findings));
     Map<Path, String> contents = contents(plan, directory, before.value(SettingsTable.SERVICES));
 
     DaemonReadiness readiness = new DaemonReadiness(file);

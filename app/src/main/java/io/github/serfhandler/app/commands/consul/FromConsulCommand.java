@@ -86,7 +86,7 @@ public final class FromConsulCommand {
           && new PortSwitch(machine, findings).isDone(environment.client())) {
         return print(invocation, findings, "This machine has already been switched.");
       }
-      consul = ConsulAgent.read(environment.client());
+      consul = ConsulAgent.read(environment.client(), invocation.value(ACCEPT).contains("acls"));
     } catch (IOException e) {
       findings.unknown("consul", FailedException.describe(e), remedy(e));
       return print(invocation, findings, "");

@@ -94,6 +94,17 @@ record Listeners(ConsulAgent consul, Settings settings) {
                         + setting.key()
                         + ": "
                         + Addresses.text(address)));
+    InetSocketAddress api = chosen().get(SettingsTable.API_LISTEN);
+    List<InetSocketAddress> theirs = consul.listeners("HTTPAddrs", "HTTPSAddrs");
+    if (api != null
+        && api.getHostString().equals("0.0.0.0")
+        && theirs.stream().noneMatch(one -> one.getAddress().isAnyLocalAddress())) {
+      findings.step(
+          "addresses",
+          "the API will listen on all addresses, but Consul's listens only at "
+              + Findings.names(theirs.stream().map(Addresses::text).toList()),
+          "In api.client_networks, keep only the networks that use these addresses.");
+    }
     report(
         findings,
         "HTTP",

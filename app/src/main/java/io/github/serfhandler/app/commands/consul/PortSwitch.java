@@ -74,7 +74,7 @@ record PortSwitch(Machine machine, Findings findings) {
     }
     Path file = machine.path(NodeFiles.SETTINGS);
     DaemonReadiness daemon = new DaemonReadiness(file);
-    String settings = new SettingsEditor(file, findings).edit(listeners.chosen());
+    String settings = new SettingsEditor(file).edit(listeners.chosen());
     String socket = JsonValue.of(listeners.settings().text(SettingsTable.API_SOCKET)).compact();
     List<InetSocketAddress> dns =
         Stream.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)

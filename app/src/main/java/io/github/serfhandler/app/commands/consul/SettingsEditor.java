@@ -21,11 +21,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Edits the text of the settings file so that serf-handler runs beside Consul, or in its place.
@@ -34,16 +37,20 @@ import java.util.stream.IntStream;
  */
 final class SettingsEditor {
   private static final int PORTS_TO_TRY = 50;
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+  private static final List<Setting<InetSocketAddress>> LISTENERS =
+      List.of(SettingsTable.API_LISTEN, SettingsTable.DNS_LISTEN);
+
+  /** These stay free even if Consul has others, because the report may advise it to use them. */
+  private static final List<String> CONSUL_DEFAULT_PORTS = List.of("8500", "8600");
 
   private final Path file;
   private final Settings current;
-  private final Findings findings;
   private final List<String> lines;
 
-  SettingsEditor(Path file, Findings findings) throws IOException {
+  SettingsEditor(Path file) throws IOException {
     this.file = file;
     this.current = load(file);
-    this.findings = findings;
     this.lines = new ArrayList<>(Files.readAllLines(file));
   }
 
@@ -53,20 +60,19 @@ final class SettingsEditor {
   }
 
   /** Returns the new text, after validating it together with the drop-ins. */
-  String edit(ConsulAgent consul, Path servicesDir) throws IOException {
+  String edit(ConsulAgent consul, Path servicesDir, Findings findings) throws IOException {
     List<String> taken = texts(consul.config(), "HTTPPort", "HTTPSPort", "DNSPort");
-    listen(SettingsTable.API_LISTEN, taken, 8501);
-    listen(SettingsTable.DNS_LISTEN, taken, 8601);
-    add(SettingsTable.SERVICES_DIR, servicesDir.toString());
-    add(SettingsTable.API_KV, "on");
+    LISTENERS.forEach(setting -> listen(setting, taken));
+    add(SettingsTable.SERVICES_DIR, servicesDir.toString(), findings);
+    add(SettingsTable.API_KV, "on", findings);
     if (!consul.domain().matches("[\\w.-]+")) {
       throw new FailedException(
           "Consul's domain %s is not a DNS name; correct it"
               .formatted(SafeText.quote(consul.domain())));
     }
-    add(SettingsTable.DNS_DOMAIN, consul.domain());
+    add(SettingsTable.DNS_DOMAIN, consul.domain(), findings);
     if (consul.addressLimit() > 0) {
-      add(SettingsTable.DNS_A_RECORD_LIMIT, Integer.toString(consul.addressLimit()));
+      add(SettingsTable.DNS_A_RECORD_LIMIT, Integer.toString(consul.addressLimit()), findings);
     }
     return validated();
   }
@@ -75,6 +81,23 @@ final class SettingsEditor {
   String edit(Map<Setting<InetSocketAddress>, InetSocketAddress> addresses) throws IOException {
     addresses.forEach((setting, address) -> set(setting, Addresses.text(address)));
     return validated();
+  }
+
+  /** Returns the text with other ports if a listen address is in use; empty if all are free. */
+  Optional<String> leaveUsedPorts() throws IOException {
+    List<String> used =
+        LISTENERS.stream()
+            .flatMap(setting -> current.get(setting).stream())
+            .filter(address -> LocalPorts.isOpen(address, PROBE_TIMEOUT))
+            .map(address -> Integer.toString(address.getPort()))
+            .toList();
+    if (used.isEmpty()) {
+      return Optional.empty();
+    }
+    LISTENERS.stream()
+        .filter(setting -> current.get(setting).isPresent())
+        .forEach(setting -> listen(setting, used));
+    return Optional.of(validated());
   }
 
   private String validated() throws IOException {
@@ -109,7 +132,7 @@ final class SettingsEditor {
             : SystemFile.Access.SERVICE);
   }
 
-  private void add(Setting<?> setting, String value) {
+  private void add(Setting<?> setting, String value, Findings findings) {
     if (current.isDefault(setting)) {
       lines.add(setting.key() + ": " + value);
     } else if (!current.text(setting).equals(value)) {
@@ -121,7 +144,10 @@ final class SettingsEditor {
     }
   }
 
-  private void listen(Setting<InetSocketAddress> setting, List<String> taken, int first) {
+  private void listen(Setting<InetSocketAddress> setting, List<String> consulPorts) {
+    List<String> taken =
+        Stream.concat(consulPorts.stream(), CONSUL_DEFAULT_PORTS.stream()).toList();
+    int first = setting.equals(SettingsTable.API_LISTEN) ? 8501 : 8601;
     if (current
         .get(setting)
         .filter(own -> !taken.contains(Integer.toString(own.getPort())))

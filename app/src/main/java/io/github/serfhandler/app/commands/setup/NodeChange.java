@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.commands.consul.ConsulPorts;
 import io.github.serfhandler.app.membership.MemberChecks;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -81,6 +82,9 @@ record NodeChange(
             options.isDryRun(),
             invocation()::progress,
             transaction -> {
+              if (!node.isMember()) {
+                ConsulPorts.avoid(machine, transaction, invocation()::progress);
+              }
               node.install(transaction, setup, keyring, docker);
               if (connect.isPresent()) {
                 connect.get().run(transaction);

@@ -58,6 +58,11 @@ class FromConsulCommandTest {
         options);
   }
 
+  private ConsulAgent agent() throws IOException, InterruptedException {
+    return ConsulAgent.read(
+        new ConsulEnvironment(consul.variables).client(), /* isTokenConfirmed= */ false);
+  }
+
   /** Returns one line for each finding of the JSON output. */
   private String report(int status) {
     Run run = run("--json");
@@ -160,6 +165,22 @@ class FromConsulCommandTest {
     assertThat(report(1))
         .contains(
             "unknown sessions", "unknown mesh", "unknown external-services", "unknown services");
+  }
+
+  @Test
+  void theOperatorConfirmsATokenOnlyIfTheAgentCannotVerifyIt() throws IOException {
+    consul.replace("/v1/agent/members", "\"acls\":\"0\"", "\"acls\":\"1\"");
+    assertThat(report(1)).contains("--accept=acls");
+    assertThat(run("--accept=acls").assertDone().out()).endsWith(" --accept=acls\n");
+    consul.load("restricted");
+    assertThat(run("--accept=acls").status()).isOne();
+  }
+
+  @Test
+  void proposesARandomApiTokenOnlyIfConsulWouldIgnoreIt() throws IOException {
+    assertThat(report(0)).contains("/dev/urandom");
+    consul.load("management");
+    assertThat(report(0)).contains("Create a token in Consul").doesNotContain("/dev/urandom");
   }
 
   @ParameterizedTest
@@ -299,16 +320,15 @@ class FromConsulCommandTest {
             .formatted(list.replace("PORT", "80"), list.replace("PORT", "53")));
     Path file =
         Files.writeString(root.resolve("settings.yml"), "api.listen: \"127.0.0.1:8501\"\n" + own);
-    Listeners listeners =
-        new Listeners(
-            ConsulAgent.read(new ConsulEnvironment(consul.variables).client()),
-            SettingsEditor.load(file));
+    Listeners listeners = new Listeners(agent(), SettingsEditor.load(file));
     Findings findings = new Findings(Findings.Kind.REQUIRED, List.of());
 
     listeners.report(findings);
-    Files.writeString(file, new SettingsEditor(file, findings).edit(listeners.chosen()));
+    Files.writeString(file, new SettingsEditor(file).edit(listeners.chosen()));
 
     assertThat(findings.isOk()).isEqualTo(isComplete);
+    assertThat(findings.json().compact().contains("will listen on all addresses"))
+        .isEqualTo(hosts.contains(" "));
     assertThat(listeners.chosen().keySet().stream().map(SettingsEditor.load(file)::text))
         .containsExactly(expected.split(" ", -1));
   }
@@ -384,16 +404,26 @@ class FromConsulCommandTest {
             root.resolve("settings.yml"),
             "api:\n  listen: 127.0.0.1:8500 # mine\ndns.listen: 127.0.0.1:8600\ndns.domain: mine");
     consul.configure("{'HTTPPort': 8500, 'HTTPSPort': 8501, 'DNSPort': 8600}");
-    ConsulAgent agent = ConsulAgent.read(new ConsulEnvironment(consul.variables).client());
+    ConsulAgent agent = agent();
     Findings findings = new Findings(Findings.Kind.UNKNOWN, List.of());
-    assertThat(new SettingsEditor(file, findings).edit(agent, Path.of("/services")))
+    assertThat(new SettingsEditor(file).edit(agent, Path.of("/services"), findings))
         .matches(
             "api:\n  listen: 127.0.0.1:85.. # mine\ndns.listen: 127.0.0.1:86..\ndns.domain: mine\nservices_dir: /services\napi.kv: on\n")
         .doesNotContain("8500", "8501", "8600");
     assertThat(findings.json().compact()).contains("dns.domain: consul");
     Files.writeString(file, "{dns.domain: mine}");
-    assertThatThrownBy(() -> new SettingsEditor(file, findings).edit(agent, root))
+    assertThatThrownBy(() -> new SettingsEditor(file).edit(agent, root, findings))
         .hasMessageContaining("nothing was changed");
+  }
+
+  @Test
+  void leavesPort8600FreeForAConsulThatMustGivePort53ToAResolver() throws Exception {
+    Path file = Files.writeString(root.resolve("settings.yml"), "dns.listen: 127.0.0.1:8600");
+    consul.configure("{'DNSPort': 53}");
+    Findings findings = new Findings(Findings.Kind.UNKNOWN, List.of());
+    assertThat(new SettingsEditor(file).edit(agent(), root, findings))
+        .startsWith("dns.listen: 127.0.0.1:86")
+        .doesNotContain(":8600");
   }
 
   @ParameterizedTest
@@ -401,11 +431,11 @@ class FromConsulCommandTest {
   void copiesTheLimitOfDnsRecords(String limit, String own, int expected) throws Exception {
     Path file = Files.writeString(root.resolve("settings.yml"), own);
     consul.replace("/v1/agent/self", "\"DNSARecordLimit\":0", "\"DNSARecordLimit\":" + limit);
-    ConsulAgent agent = ConsulAgent.read(new ConsulEnvironment(consul.variables).client());
+    ConsulAgent agent = agent();
 
     Files.writeString(
         file,
-        new SettingsEditor(file, new Findings(Findings.Kind.UNKNOWN, List.of())).edit(agent, root));
+        new SettingsEditor(file).edit(agent, root, new Findings(Findings.Kind.UNKNOWN, List.of())));
 
     assertThat(SettingsEditor.load(file).value(SettingsTable.DNS_A_RECORD_LIMIT))
         .isEqualTo(expected);
