@@ -29,7 +29,11 @@ import java.util.stream.Stream;
  */
 record ClientSteps(
     ConsulAgent consul, ConsulDirectories files, Settings settings, Findings findings) {
-  private static final String TOKEN_FILE = "/etc/serf-handler/api.token";
+  private static final String RANDOM_TOKEN =
+      "$ test -s /etc/serf-handler/api.token || od -vAn -N32 -tx1 /dev/urandom | tr -dc 0-9a-f | install -m 640 -g serf-handler /dev/stdin /etc/serf-handler/api.token\n"
+          + commandToSet("api.token_file", "/etc/serf-handler/api.token");
+  private static final String CONSUL_TOKEN =
+      "Create a token in Consul with the policies of all clients of this machine. Save its SecretID in a file with the group serf-handler and mode 640, set api.token_file to that file, and reload.";
 
   void run() throws IOException, InterruptedException {
     identity();
@@ -50,15 +54,8 @@ record ClientSteps(
 
   /** With ACLs, Consul would reject a random token, which clients send from before the switch. */
   private String tokenStep() {
-    String creation =
-        consul.visibility() == ConsulAgent.Visibility.NO_ACLS
-            ? "$ test -s %1$s || od -vAn -N32 -tx1 /dev/urandom | tr -dc 0-9a-f | install -m 640 -g serf-handler /dev/stdin %1$s"
-            : "Create a token in Consul with the policies of all clients of this machine. Save its SecretID in %s, with the group serf-handler and mode 640, and then run:";
-    return String.join(
-        "\n",
-        creation.formatted(TOKEN_FILE),
-        commandToSet("api.token_file", TOKEN_FILE),
-        "Every client of this machine must then send that token, as in CONSUL_HTTP_TOKEN, except to read the catalog from api.client_networks.");
+    return (consul.visibility() == ConsulAgent.Visibility.NO_ACLS ? RANDOM_TOKEN : CONSUL_TOKEN)
+        + "\nEvery client of this machine must then send that token, as in CONSUL_HTTP_TOKEN, except to read the catalog from api.client_networks.";
   }
 
   private void identity() throws InterruptedException {
