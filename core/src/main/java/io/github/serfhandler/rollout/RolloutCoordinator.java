@@ -86,23 +86,14 @@ public final class RolloutCoordinator {
     /** Returns the state of the local Serf agent. */
     AgentStats stats();
 
-    /** Returns the current members of the cluster. */
-    List<io.github.serfhandler.client.Member> members();
-
     /** Returns the members with their services. */
-    default Catalog catalog() {
-      return Catalog.of(members());
-    }
+    Catalog catalog();
 
     /** Returns the members that run only Serf; see {@link SerfOnlyNodes}. */
-    default Set<String> serfOnly(Catalog members) {
-      return Set.of();
-    }
+    Set<String> serfOnly(Catalog members);
 
     /** Returns which of these nodes run serf-handler; see {@link SerfOnlyNodes#running}. */
-    default Set<String> running(Set<String> nodes) {
-      return Set.of();
-    }
+    Set<String> running(Set<String> nodes);
 
     /**
      * Sends a query and passes each response to {@code answers}; see {@link ClusterQuery#all}.
@@ -160,13 +151,8 @@ public final class RolloutCoordinator {
         }
 
         @Override
-        public List<io.github.serfhandler.client.Member> members() {
-          return client.members();
-        }
-
-        @Override
         public Catalog catalog() {
-          return services.apply(Host.super.catalog());
+          return services.apply(Catalog.of(client.members()));
         }
 
         @Override
@@ -637,13 +623,12 @@ public final class RolloutCoordinator {
     if (ResponseToken.BUSY.read(answer.text()).isPresent()) {
       return; // The node is busy, and the next query asks it again.
     }
-    RolloutQueries.BATCH
-        .response(node, answer)
-        .ifPresentOrElse(
-            response -> {
-              requestGate.answered(node, response, host.nanoTime());
-              reachabilityGate.answered(node, response, begin, rollout);
-            },
-            () -> observer.foreign(node, answer));
+    Optional<BatchResponse> response = RolloutQueries.BATCH.response(node, answer);
+    if (response.isEmpty()) {
+      observer.foreign(node, answer);
+      return;
+    }
+    requestGate.answered(node, response.get(), host.nanoTime());
+    reachabilityGate.answered(node, response.get(), begin, rollout);
   }
 }

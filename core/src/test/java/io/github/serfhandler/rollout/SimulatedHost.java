@@ -100,8 +100,7 @@ final class SimulatedHost implements RolloutCoordinator.Host {
     return new AgentStats(Map.of("agent", Map.of("name", name)));
   }
 
-  @Override
-  public List<Member> members() {
+  List<Member> members() {
     if (isAway) {
       throw new SerfConnectionException("cannot reach the Serf agent", true, null);
     }

@@ -19,18 +19,14 @@ public interface GossipNetwork {
   void repair(String product, String key);
 
   /** Asks for permission to broadcast one message; see {@link GossipBudget#tryAcquire}. */
-  default long tryAcquire(Priority priority) {
-    return 0;
-  }
+  long tryAcquire(Priority priority);
 
   /**
    * Sends this node's digest of a product directly to a few nodes, to request theirs. Returns false
    * if there are none to ask. Responses are reported through {@link
    * AntiEntropy#directDigestReceived}.
    */
-  default boolean requestDigests(String product, byte[] digest) {
-    return false;
-  }
+  boolean requestDigests(String product, byte[] digest);
 
   /** Returns whether this node can pull from another one. The name comes from the network. */
   boolean canPull(String node);
@@ -48,13 +44,11 @@ public interface GossipNetwork {
    * Returns whether this node has archived tombstones. {@link AntiEntropy} does not see those, but
    * an older update of such a key has no effect here and restores the tombstone.
    */
-  default boolean archivesDeletions() {
-    return false;
-  }
+  boolean archivesDeletions();
 
   /**
    * Archives tombstones that another node has archived. The result is reported through {@link
    * AntiEntropy#removed}.
    */
-  default void archive(String product, List<String> keys) {}
+  void archive(String product, List<String> keys);
 }

@@ -61,11 +61,6 @@ final class TrickleTimer {
     return fire;
   }
 
-  /** Returns the current interval in nanoseconds. */
-  long interval() {
-    return interval;
-  }
-
   private void begin(ResponseDelays delays, long now) {
     long half = interval / 2;
     redundant = false;

@@ -35,6 +35,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -145,17 +146,11 @@ final class DirectoryScan {
   /** The results of the previous scan. */
   interface Known {
     /** Returns whether the previous scan found the key. */
-    default boolean contains(Key key) {
-      return false;
-    }
+    boolean contains(Key key);
 
     /** Returns the previous item for a key, if its file does not need to be checked for changes. */
-    default Optional<Item> unchanged(Key key) {
-      return Optional.empty();
-    }
+    Optional<Item> unchanged(Key key);
   }
-
-  private static final Known NOTHING = new Known() {};
 
   private final Path root;
 
@@ -204,7 +199,8 @@ final class DirectoryScan {
       count -= scan.leaveOut(count - maxKeys, largest(products), maxKeys, known::contains);
     }
     folders.forgetOthers();
-    products.forEach((product, files) -> files.forEach(file -> scan.add(product, file, known)));
+    products.forEach(
+        (product, files) -> files.forEach(file -> scan.add(product, file, known::unchanged)));
     if (scan.items.isEmpty()) {
       requireCheckedOut(root);
       // The directory can be listed, but its files cannot be opened.
@@ -342,13 +338,13 @@ final class DirectoryScan {
     }
   }
 
-  private void add(String product, Path entry, Known known) {
+  private void add(String product, Path entry, Function<Key, Optional<Item>> known) {
     String extension = extension(entry);
     ValueFormat format = Objects.requireNonNull(ValueFormat.ENDINGS.get(extension));
     String name = name(entry);
     try {
       Key key = new Key(product, name.substring(0, name.length() - extension.length()));
-      Optional<Item> before = unchanged.contains(product) ? known.unchanged(key) : Optional.empty();
+      Optional<Item> before = unchanged.contains(product) ? known.apply(key) : Optional.empty();
       Item item =
           before
               .filter(same -> same.file().equals(entry)) // The target of a link may have changed.
@@ -411,7 +407,7 @@ final class DirectoryScan {
       for (String extension : ValueFormat.ENDINGS.keySet()) {
         Path file = folder.resolve(key.name() + extension);
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-          scan.add(key.product(), file, NOTHING);
+          scan.add(key.product(), file, any -> Optional.empty());
         }
       }
     } catch (IOException e) {

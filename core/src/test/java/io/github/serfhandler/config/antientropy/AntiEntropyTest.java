@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how a single node reacts to anti-entropy messages. */
-class AntiEntropyTest implements GossipNetwork {
+class AntiEntropyTest implements PlainNetwork {
   private static final String PRODUCT = "product1";
 
   private final AntiEntropy convergence =

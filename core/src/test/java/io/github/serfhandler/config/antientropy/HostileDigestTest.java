@@ -138,7 +138,7 @@ class HostileDigestTest {
   }
 
   /** A single node to which a test can send arbitrary messages. */
-  private static final class Rig implements GossipNetwork {
+  private static final class Rig implements PlainNetwork {
     final AntiEntropy convergence;
     final List<Long> sentAt = new ArrayList<>();
     long now = SECOND;

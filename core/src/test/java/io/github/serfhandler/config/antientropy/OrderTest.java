@@ -38,7 +38,7 @@ class OrderTest {
     }
   }
 
-  private final class Node implements GossipNetwork {
+  private final class Node implements PlainNetwork {
     final boolean isEarlier;
     final Map<String, Stored> stored = new HashMap<>();
     final AntiEntropy convergence;

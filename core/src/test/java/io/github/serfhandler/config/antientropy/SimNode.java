@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A node in a {@link Simulation}. It consists of a disk, which survives restarts, a Serf agent, and
  * the production {@link AntiEntropy} and {@link GossipBudget}.
  */
-final class SimNode implements GossipNetwork {
+final class SimNode implements PlainNetwork {
   /** The number of nodes that are asked directly for a digest, as in {@code ConfigSync}. */
   private static final int COMPARED_NODES = 3;
 

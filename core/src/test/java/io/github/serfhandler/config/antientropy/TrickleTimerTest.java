@@ -17,7 +17,6 @@ class TrickleTimerTest {
     long[] seconds = {1, 2, 4, 8, 16, 32, 60, 60};
     long begin = 0;
     for (long expected : seconds) {
-      assertThat(trickle.interval()).isEqualTo(expected * SECOND);
       long fire = trickle.next();
       assertThat(fire - begin).isBetween(expected * SECOND / 2, expected * SECOND);
       assertThat(trickle.run(delays, fire)).isTrue();
@@ -39,10 +38,16 @@ class TrickleTimerTest {
   @Test
   void returnsToTheShortestIntervalAfterADifference() {
     assertThat(trickle.run(delays, SECOND)).isTrue();
-    assertThat(trickle.interval()).isEqualTo(2 * SECOND);
+    assertThat(endOfInterval()).isEqualTo(3 * SECOND);
     trickle.inconsistent(delays, SECOND + 1);
-    assertThat(trickle.interval()).isEqualTo(SECOND);
     assertThat(trickle.next()).isBetween(SECOND * 3 / 2, 2 * SECOND + 1);
+    assertThat(endOfInterval()).isEqualTo(2 * SECOND + 1);
+  }
+
+  /** Suppresses the digest, after which the next deadline is the end of the interval. */
+  private long endOfInterval() {
+    trickle.consistent();
+    return trickle.next();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.github.serfhandler.source.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -79,7 +80,21 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   }
 
   @Override
-  public List<Member> members() {
+  public Catalog catalog() {
+    return Catalog.of(members());
+  }
+
+  @Override
+  public Set<String> serfOnly(Catalog members) {
+    return Set.of();
+  }
+
+  @Override
+  public Set<String> running(Set<String> nodes) {
+    return Set.of();
+  }
+
+  private List<Member> members() {
     return List.of(
         new Member(
             "web2",
