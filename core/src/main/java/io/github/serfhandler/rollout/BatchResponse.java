@@ -1,9 +1,9 @@
 package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.MessageSize;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -56,6 +56,13 @@ public record BatchResponse(
   public record Evidence(boolean isUsed, boolean isChecked, boolean isOnlyRead) {
     public Evidence(boolean isUsed, boolean isChecked) {
       this(isUsed, isChecked, false);
+    }
+
+    private static Evidence of(JsonObject answer) {
+      return new Evidence(
+          answer.required("used").asBoolean(),
+          answer.required("checked").asBoolean(),
+          answer.required("read").asBoolean());
     }
 
     private Evidence and(Evidence other) {
@@ -114,15 +121,12 @@ public record BatchResponse(
     String safe = SafeText.replace(reason, ' ');
     int length = Math.max(MIN_REASON, MAX_REASON - reserved);
     String text = SafeText.shorten(safe, length);
-    while (length > MIN_REASON && encodedSize(text) > MAX_REASON_BYTES - reserved) {
+    while (length > MIN_REASON
+        && MessageSize.of(JsonValue.of(text)) >= MAX_REASON_BYTES - reserved) {
       length -= MIN_REASON / 2;
       text = SafeText.shorten(safe, length);
     }
     return text;
-  }
-
-  private static int encodedSize(String text) {
-    return JsonArray.ofTexts(List.of(text)).compact().getBytes(StandardCharsets.UTF_8).length;
   }
 
   /** Appends a remedy to a reason, which is shortened so that no response cuts the remedy off. */
@@ -177,9 +181,7 @@ public record BatchResponse(
    * is no other reason.
    */
   BatchResponse withDrained(String service) {
-    return state == State.READY && reason.isEmpty()
-        ? new BatchResponse(state, usesKey, batch, seconds, service, isFaulty, isNew, evidence)
-        : this;
+    return state == State.READY && reason.isEmpty() ? with(seconds, service) : this;
   }
 
   /**
@@ -187,7 +189,11 @@ public record BatchResponse(
    * know.
    */
   BatchResponse pending(String why) {
-    return new BatchResponse(state, usesKey, batch, -1, why, isFaulty, isNew, evidence);
+    return with(-1, why);
+  }
+
+  private BatchResponse with(long healthy, String why) {
+    return new BatchResponse(state, usesKey, batch, healthy, why, isFaulty, isNew, evidence);
   }
 
   BatchResponse with(Evidence found) {
@@ -197,10 +203,7 @@ public record BatchResponse(
 
   /** Returns a copy with text appended to the reason. An empty reason stays empty. */
   BatchResponse adding(String more) {
-    return reason.isEmpty()
-        ? this
-        : new BatchResponse(
-            state, usesKey, batch, seconds, reason + "; " + more, isFaulty, isNew, evidence);
+    return reason.isEmpty() ? this : with(seconds, reason + "; " + more);
   }
 
   /** Returns the reason for people, whereas {@link #reason} is its form in messages. */
@@ -254,14 +257,7 @@ public record BatchResponse(
               answer.required("why").asText(),
               Json.isTrue(answer, "bad"),
               Json.isTrue(answer, "new"),
-              answer
-                  .member("used")
-                  .map(
-                      used ->
-                          new Evidence(
-                              used.asBoolean(),
-                              answer.required("checked").asBoolean(),
-                              answer.required("read").asBoolean())));
+              answer.member("used").map(used -> Evidence.of(answer)));
         }
       }
       throw new RejectedException("invalid response to a rolling update message");

@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.rollout.BatchResponse.State;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,9 +119,6 @@ public final class RolloutParticipant {
 
   /** The last batch in which the publisher has requested a rollback; 0 if it has not. */
   private int rollbackBatch;
-
-  /** Creates the state of a node that has never staged a version. */
-  public RolloutParticipant() {}
 
   /**
    * Restores the state that an earlier process left behind.
@@ -436,33 +434,37 @@ public final class RolloutParticipant {
 
   /** Returns the response to a query; null if the publisher does not need one. */
   public @Nullable BatchResponse answer(BatchQuery query, @Nullable Version published, long now) {
-    BatchResponse answer = answer(query, published, query.version(), now);
-    if (answer == null) {
+    Status status = status(query, published);
+    if (status == null) {
       return null;
     }
     StagedVersion last = stagedVersion;
     String known = last != null && hasFailed(query.version()) ? last.fault() : "";
     boolean isAboutLast = last != null && query.isAbout(last.version());
+    StagedVersion shown =
+        Set.of(State.LENT, State.BUSY, State.RETURNED).contains(status.state) ? last : null;
+    long unhealthy = relapsedAt == null ? -1 : BatchResponse.RELAPSED;
     return new BatchResponse(
-        answer.state(),
-        answer.usesKey(),
-        answer.batch(),
-        answer.seconds(),
-        known.isEmpty() || isAboutLast ? answer.reason() : known,
+        status.state,
+        (shown == null ? position : shown.position()).startsWith(Window.FIRST),
+        shown == null ? 0 : shown.batch(),
+        healthySince == null ? unhealthy : (now - healthySince) / SECOND,
+        known.isEmpty() || isAboutLast ? status.reason : known,
         !known.isEmpty(),
         published == null || published.deleted(),
         Optional.empty());
   }
 
-  private @Nullable BatchResponse answer(
-      BatchQuery query, @Nullable Version published, Version next, long now) {
+  /** The state of a query's version on this node, and the reason for it. */
+  private record Status(State state, String reason) {}
+
+  private @Nullable Status status(BatchQuery query, @Nullable Version published) {
+    Version next = query.version();
     if (published != null && next.number() <= published.number()) {
       boolean isOther = next.number() == published.number() && !next.equals(published);
       String other = isOther ? "a different " : "";
-      return answer(
-          State.OTHER,
-          "another publisher has published " + other + published + " in the meantime",
-          now);
+      return new Status(
+          State.OTHER, "another publisher has published " + other + published + " in the meantime");
     }
     StagedVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {
@@ -470,36 +472,24 @@ public final class RolloutParticipant {
         String other =
             "rolling update to %s is in progress, started on %s; wait for it, or abort it: serf-handler config rollback %s %s"
                 .formatted(last.version(), last.from(), query.key().product(), query.key().name());
-        return answer(query.isAbout(last.version()) ? State.BUSY : State.OTHER, other, now);
+        return new Status(query.isAbout(last.version()) ? State.BUSY : State.OTHER, other);
       }
       boolean isAsked = healthySince == null || query.window().asks(last.position());
-      return isAsked ? answer(State.LENT, reason, now) : null;
+      return isAsked ? new Status(State.LENT, reason) : null;
     }
     if (last != null && query.isAbout(last.version())) {
       boolean isAsked = !reason.isEmpty() || query.window().asks(last.position());
-      return isAsked ? answer(State.RETURNED, reason, now) : null;
+      return isAsked ? new Status(State.RETURNED, reason) : null;
     }
     if (last != null && next.number() <= last.version().number()) {
-      return answer(State.RETURNED, "the node has already rolled back " + last.version(), now);
+      return new Status(State.RETURNED, "the node has already rolled back " + last.version());
     }
     if (hasEnded(query)) {
-      return answer(State.RETURNED, "", now); // Another coordinator has rolled this version back.
+      return new Status(State.RETURNED, ""); // Another coordinator has rolled this version back.
     }
     if (!rejection.isEmpty()) {
-      return answer(State.REJECTED, rejection, now);
+      return new Status(State.REJECTED, rejection);
     }
-    return query.window().asks(position) ? answer(State.READY, "", now) : null;
-  }
-
-  private BatchResponse answer(State state, String why, long now) {
-    long unhealthy = relapsedAt == null ? -1 : BatchResponse.RELAPSED;
-    long seconds = healthySince == null ? unhealthy : (now - healthySince) / SECOND;
-    StagedVersion last = stagedVersion;
-    boolean isAboutLast =
-        last != null && state != State.READY && state != State.REJECTED && state != State.OTHER;
-    return last != null && isAboutLast
-        ? new BatchResponse(
-            state, last.position().startsWith(Window.FIRST), last.batch(), seconds, why)
-        : new BatchResponse(state, position.startsWith(Window.FIRST), 0, seconds, why);
+    return query.window().asks(position) ? new Status(State.READY, "") : null;
   }
 }

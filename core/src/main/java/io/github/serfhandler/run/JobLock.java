@@ -6,6 +6,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.github.serfhandler.util.BootId;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -129,8 +130,7 @@ public final class JobLock implements AutoCloseable {
   /** Returns what distinguishes a live process from all others that ever had its ID. */
   private static Optional<String> identity(long pid) throws IOException {
     Path namespace = Files.readSymbolicLink(Path.of("/proc/self/ns/pid"));
-    Path bootId = Path.of("/proc/sys/kernel/random/boot_id"); // ProcSubset=pid hides it.
-    String boot = Files.isReadable(bootId) ? Files.readString(bootId).strip() : "";
+    String boot = BootId.current(); // Empty with ProcSubset=pid.
     return ProcessStat.of(Long.toString(pid))
         .filter(stat -> !stat.isZombie())
         .map(stat -> "%d %d %s %s\n".formatted(pid, stat.startTime(), namespace, boot));

@@ -64,11 +64,7 @@ public final class ConfigMessage {
 
   /** Returns the payload of a query to which nodes may respond with {@code pending}. */
   public static byte[] withEffects(Update update) {
-    return members(update)
-        .put(WITH_EFFECTS, true)
-        .build()
-        .compact()
-        .getBytes(StandardCharsets.UTF_8);
+    return payload(members(update).put(WITH_EFFECTS, true));
   }
 
   /**
@@ -85,26 +81,22 @@ public final class ConfigMessage {
     if (!wantsAnswer) {
       message.put(NO_ANSWER, true);
     }
-    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+    return payload(message);
   }
 
   /** Returns the payload for a source's update that applies only if its number is still free. */
   public static byte[] tentative(Update update) {
-    JsonObject.Builder message = members(update).put(FROM_STORE, true).put(TENTATIVE, true);
-    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+    return payload(members(update).put(FROM_STORE, true).put(TENTATIVE, true));
   }
 
   /** Returns the payload of {@code config_announced}. */
   public static byte[] of(Announcement announcement) {
-    return announcement
-        .authorship()
-        .addTo(members(announcement.key(), announcement.version(), announcement.signature()))
-        .put("h", announcement.version().sha256())
-        .put("n", announcement.size())
-        .put("f", announcement.holder())
-        .build()
-        .compact()
-        .getBytes(StandardCharsets.UTF_8);
+    JsonObject.Builder message =
+        members(announcement.key(), announcement.version(), announcement.signature())
+            .put("h", announcement.version().sha256())
+            .put("n", announcement.size())
+            .put("f", announcement.holder());
+    return payload(announcement.authorship().addTo(message));
   }
 
   /**
@@ -121,7 +113,7 @@ public final class ConfigMessage {
     } else {
       message.put("h", update.version().sha256());
     }
-    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+    return payload(message);
   }
 
   /** Returns what a {@code config_preview} would do to this replica. */
@@ -133,6 +125,10 @@ public final class ConfigMessage {
     String hash = text("h", members);
     Version version = new Version(Update.number("v", members), hash.isEmpty(), hash);
     return replica.preview(key(), version, signature(), Optional.empty());
+  }
+
+  private static byte[] payload(JsonObject.Builder message) {
+    return message.build().compact().getBytes(StandardCharsets.UTF_8);
   }
 
   private static JsonObject.Builder members(Update update) {

@@ -116,24 +116,21 @@ public final class SigningKey {
 
   /** Returns the signature for a published version, whose content is not needed. */
   public String signVersion(Key configKey, Version version) {
-    return sign(configKey, version, "");
+    return signBatch(configKey, version, "");
   }
 
   /** Returns the update with a signature of this key. */
   public Update sign(Update update) {
-    return update.withSignature(sign(update.key(), update.version(), ""));
+    return update.withSignature(signVersion(update.key(), update.version()));
   }
 
   /**
    * Returns the signature for a staged, unpublished version.
    *
-   * @param batchScope the nodes that may stage the version; see {@link Trust#checkBatch}
+   * @param batchScope the nodes that may stage the version; see {@link Trust#checkBatch}. It is
+   *     empty for a published version
    */
   public String signBatch(Key configKey, Version version, String batchScope) {
-    return sign(configKey, version, batchScope);
-  }
-
-  private String sign(Key configKey, Version version, String batchScope) {
     try {
       Signature signer = Signature.getInstance("Ed25519");
       signer.initSign(key);

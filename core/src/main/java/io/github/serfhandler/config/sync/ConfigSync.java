@@ -62,6 +62,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -72,8 +73,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps this node's configuration in sync with the other nodes. It runs {@link AntiEntropy} over a
  * Serf agent on the thread {@code config-sync}, serves peers and fetches from them. Thread-safe.
  *
- * <p>All other threads only add messages to a bounded queue. If the queue is full, messages are
- * dropped. That is safe, because the next digest reports the same difference again, and the {@link
+ * <p>All other threads only add tasks to a bounded queue. If the queue is full, tasks are dropped.
+ * That is safe, because the next digest reports the same difference again, and the {@link
  * ConfigIndex} reports each changed file.
  */
 public final class ConfigSync
@@ -93,11 +94,6 @@ public final class ConfigSync
   private static final String DIGEST_REQUEST = "digest_request";
   private static final String DIGEST = "digest";
 
-  /** Work for the thread {@code config-sync}. */
-  private interface Message {
-    void run() throws InterruptedException;
-  }
-
   private final Scheduler scheduler;
   private final Replica replica;
   private final SerfClient client;
@@ -115,7 +111,7 @@ public final class ConfigSync
   private final ChangeNotifier notifier;
   private final Logger log;
   private final WorkerThread worker;
-  private final BlockingQueue<Message> queue = new ArrayBlockingQueue<>(MAX_QUEUE);
+  private final BlockingQueue<Task> queue = new ArrayBlockingQueue<>(MAX_QUEUE);
 
   private final AtomicInteger digestBytes = new AtomicInteger();
 
@@ -213,18 +209,7 @@ public final class ConfigSync
     replica.useIndex(index);
     peers.subscribe(
         DIGEST_REQUEST, (node, digest) -> sendDigest(node, digest.asText().getBytes(UTF_8)));
-    peers.subscribe(
-        DIGEST,
-        (node, digest) -> {
-          byte[] bytes = digest.asText().getBytes(UTF_8);
-          enqueue(
-              bytes.length,
-              () ->
-                  antiEntropy.directDigestReceived(
-                      bytes,
-                      scheduler.nanoTime(),
-                      (product, hasAll) -> catchUp.compared(product, node, hasAll)));
-        });
+    peers.subscribe(DIGEST, (node, digest) -> compare(node, digest.asText().getBytes(UTF_8)));
   }
 
   private void compared(String product, String problem) {
@@ -342,6 +327,14 @@ public final class ConfigSync
         });
   }
 
+  private void compare(String node, byte[] digest) {
+    BiConsumer<String, Boolean> result =
+        (product, hasAll) -> catchUp.compared(product, node, hasAll);
+    enqueue(
+        digest.length,
+        () -> antiEntropy.directDigestReceived(digest, scheduler.nanoTime(), result));
+  }
+
   @Override
   public void requireSendable(Update update) {
     Publisher.Message unused =
@@ -389,10 +382,10 @@ public final class ConfigSync
     return fetcher == null || fetcher.awaitPulls(deadline);
   }
 
-  /** Queues a message; returns false if the queue is full. */
+  /** Queues a task; returns false if the queue is full. */
   @CanIgnoreReturnValue
-  private boolean enqueue(Message message) {
-    boolean added = queue.offer(message);
+  private boolean enqueue(Task task) {
+    boolean added = queue.offer(task);
     if (!added) {
       refreshNow = true;
     }
@@ -401,14 +394,14 @@ public final class ConfigSync
   }
 
   /**
-   * Queues a message about digests, unless too many bytes are queued. Any member can send many of
+   * Queues a task about digests, unless too many bytes are queued. Any member can send many of
    * them, and dropping one is safe, because the next comparison finds the same difference.
    */
-  private void enqueue(int bytes, Message message) {
-    Message counted =
+  private void enqueue(int bytes, Task task) {
+    Task counted =
         () -> {
           digestBytes.addAndGet(-bytes);
-          message.run();
+          task.run();
         };
     if (digestBytes.addAndGet(bytes) > MAX_DIGEST_BYTES || !enqueue(counted)) {
       digestBytes.addAndGet(-bytes);
@@ -456,12 +449,10 @@ public final class ConfigSync
         nextCount - now, isPending ? maintainedAt + RETRY.toNanos() - now : WorkerThread.NEVER);
   }
 
-  /**
-   * Runs a message and logs any exception, so that one failure does not delay the other messages.
-   */
-  private void handle(Message message) throws InterruptedException {
+  /** Runs a task and logs any exception, so that one failure does not delay the other tasks. */
+  private void handle(Task task) throws InterruptedException {
     try {
-      message.run();
+      task.run();
     } catch (RuntimeException e) {
       log.log(
           Level.ERROR,
@@ -716,9 +707,9 @@ public final class ConfigSync
           });
     }
 
-    private void attempt(Message message) {
+    private void attempt(Task task) {
       try {
-        message.run();
+        task.run();
         failing = false;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // The process is shutting down.

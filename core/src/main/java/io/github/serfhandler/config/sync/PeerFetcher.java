@@ -305,11 +305,6 @@ public final class PeerFetcher implements AutoCloseable {
     return address;
   }
 
-  /** A task that may block. */
-  private interface Task {
-    void run() throws InterruptedException;
-  }
-
   /** Schedules a task, unless a task with the same name is pending. Returns whether it did. */
   @CanIgnoreReturnValue
   private boolean schedule(String name, long delayMillis, Task task) {

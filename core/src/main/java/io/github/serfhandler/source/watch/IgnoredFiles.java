@@ -1,19 +1,14 @@
 package io.github.serfhandler.source.watch;
 
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.SourceFeed;
-import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,19 +17,18 @@ import java.util.regex.Pattern;
  * SourceFeed#ignored}. Filled by one thread, and immutable after the listing.
  */
 final class IgnoredFiles {
-  private static final int MAX_PATH = 200;
   private static final int MAX_REASONS = 3;
 
   /** Matches the file name of a key, including its template and encrypted forms. */
   private static final Pattern KEY_FILE =
       Pattern.compile("(?i)(.+)\\.(?:json|ya?ml)(?:\\.(?:j2|c?tmpl|tpl|erb|gpg|age|enc))?");
 
-  /** The reasons by path. */
-  private final SortedMap<String, String> files = new TreeMap<>();
+  /** The files by path. */
+  private final SortedMap<String, LeftOut> files = new TreeMap<>();
 
   void add(String path, String reason) {
     if (files.size() < SourceLog.MAX_SUBJECTS) {
-      files.put(path, reason);
+      files.put(path, new LeftOut(path, reason, /* isProblem= */ false));
     }
   }
 
@@ -57,22 +51,7 @@ final class IgnoredFiles {
 
   /** Returns the first paths with their reasons; empty if there are none. */
   String describe() {
-    return describe(path -> true);
-  }
-
-  private String describe(Predicate<String> isWanted) {
-    Map<String, List<String>> paths = new LinkedHashMap<>();
-    files.forEach(
-        (path, reason) -> {
-          if (isWanted.test(path)) {
-            paths
-                .computeIfAbsent(reason, unused -> new ArrayList<>())
-                .add(SafeText.replace(SafeText.shorten(path, MAX_PATH), '?'));
-          }
-        });
-    List<String> texts = new ArrayList<>();
-    paths.forEach((reason, names) -> texts.add(Names.of(names) + ": " + reason));
-    return Names.of(texts, "; ", MAX_REASONS);
+    return LeftOut.describe(files.values(), MAX_REASONS);
   }
 
   /**
@@ -82,7 +61,9 @@ final class IgnoredFiles {
   List<Problem> problems(String source, Set<String> products) {
     List<Problem> found = new ArrayList<>(0);
     for (String product : products) {
-      String reason = describe(path -> path.startsWith(product + "/"));
+      // The character 0 follows the slash, so this range has all paths below the directory.
+      String reason =
+          LeftOut.describe(files.subMap(product + "/", product + "0").values(), MAX_REASONS);
       if (!reason.isEmpty()) {
         String text = source + " has files of " + product + " that are not published as keys";
         found.add(

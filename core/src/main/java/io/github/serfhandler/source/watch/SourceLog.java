@@ -1,7 +1,6 @@
 package io.github.serfhandler.source.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -12,7 +11,6 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,7 +31,6 @@ final class SourceLog {
   /** The subject of the problem that a source contains no keys. */
   static final String EMPTY = "empty";
 
-  private static final int MAX_NAME_LENGTH = 200;
   private static final int MAX_SHOWN = 5;
 
   private final String source;
@@ -53,18 +50,6 @@ final class SourceLog {
   /** The hints that were logged. */
   @GuardedBy("this")
   private final Set<String> hints = new HashSet<>();
-
-  /**
-   * An item of the source that is not published.
-   *
-   * @param isProblem whether the item was meant to be published
-   */
-  private record LeftOut(String shown, String reason, boolean isProblem) {
-    @Override
-    public String toString() {
-      return shown + ": " + reason;
-    }
-  }
 
   SourceLog(String source, Logger log) {
     this.source = source;
@@ -86,11 +71,11 @@ final class SourceLog {
    *     programs; these are logged but not reported as problems
    */
   synchronized boolean skipped(String name, String reason, boolean isProblem) {
-    String shown = SafeText.replace(SafeText.shorten(name, MAX_NAME_LENGTH), '?');
+    LeftOut item = new LeftOut(name, reason, isProblem);
     if (leftOut.size() < MAX_SUBJECTS || leftOut.containsKey(name)) {
-      leftOut.put(name, new LeftOut(shown, reason, isProblem));
+      leftOut.put(name, item);
     }
-    return problem(name, shown + " is skipped: " + reason);
+    return problem(name, item.name() + " is skipped: " + reason);
   }
 
   /** Logs the problem of a subject. Returns false if it was already logged. */
@@ -144,21 +129,15 @@ final class SourceLog {
   synchronized List<Problem> problems(Supplier<Set<Key>> keys, Set<Key> lost, String ignored) {
     List<Problem> found = new ArrayList<>(0);
     SortedMap<String, LeftOut> wrong = new TreeMap<>(leftOut);
-    wrong.values().removeIf(one -> !one.isProblem);
+    wrong.values().removeIf(one -> !one.isProblem());
     if (!wrong.isEmpty()) {
-      Map<String, List<String>> reasons = new LinkedHashMap<>();
-      for (LeftOut one : wrong.values()) {
-        reasons.computeIfAbsent(one.reason, unused -> new ArrayList<>()).add(one.shown);
-      }
-      List<String> texts = new ArrayList<>();
-      reasons.forEach((reason, names) -> texts.add(Names.of(names) + ": " + reason));
-      found.add(
-          (wrong.keySet().containsAll(keys.get().stream().map(Key::toString).toList())
-                  ? Problem.critical(
-                      ProblemCode.SOURCE_NOT_PUBLISHED, source + " publishes nothing")
-                  : Problem.warning(
-                      ProblemCode.SOURCE_PARTLY_PUBLISHED, source + " is only partly published"))
-              .because(Names.of(texts, "; ", MAX_SHOWN)));
+      boolean isAll = wrong.keySet().containsAll(keys.get().stream().map(Key::toString).toList());
+      Problem problem =
+          isAll
+              ? Problem.critical(ProblemCode.SOURCE_NOT_PUBLISHED, source + " publishes nothing")
+              : Problem.warning(
+                  ProblemCode.SOURCE_PARTLY_PUBLISHED, source + " is only partly published");
+      found.add(problem.because(LeftOut.describe(wrong.values(), MAX_SHOWN)));
     }
     Map<String, String> others = new TreeMap<>(problems);
     others.keySet().removeAll(leftOut.keySet());
