@@ -65,15 +65,12 @@ final class MergedVariables {
 
   private static Map<String, Object> tree(JsonObject object, int layer) {
     Map<String, Object> tree = new LinkedHashMap<>();
-    object
-        .written()
-        .forEach(
-            (name, value) ->
-                tree.put(
-                    name,
-                    value instanceof JsonObject nested
-                        ? tree(nested, layer)
-                        : new Leaf(layer, value)));
+    for (Map.Entry<String, JsonValue> field : object.written().entrySet()) {
+      JsonValue value = field.getValue();
+      tree.put(
+          field.getKey(),
+          value instanceof JsonObject nested ? tree(nested, layer) : new Leaf(layer, value));
+    }
     return tree;
   }
 

@@ -1,5 +1,7 @@
 package io.github.serfhandler.run;
 
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TimeSlot;
 import io.github.serfhandler.files.FileStore;
@@ -41,12 +43,10 @@ record NodeInfo(
           product, TimeSlot.of(Duration.ofNanos(SLOT_SCALE), snapshot, Set.of(product)).toNanos());
     }
     Set<String> localServices = new TreeSet<>();
-    snapshot
-        .node(snapshot.self())
-        .ifPresent(
-            node ->
-                node.services()
-                    .forEach(one -> localServices.add(one.product() + "/" + one.service())));
+    for (ServiceRegistration one :
+        snapshot.node(snapshot.self()).map(Node::services).orElse(List.of())) {
+      localServices.add(one.product() + "/" + one.service());
+    }
     return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices, isPaused);
   }
 

@@ -105,7 +105,7 @@ public final class PeerPortTag {
       client.setTags(TagChange.none().set(PeerFetcher.TAG, value));
       isOwn = true;
     } catch (SerfException e) {
-      report(cannotChange(e));
+      report("cannot change the tag " + PeerFetcher.TAG + " of this node: " + e.getMessage());
     }
   }
 
@@ -113,10 +113,6 @@ public final class PeerPortTag {
   public static boolean isServed(Member self) {
     InetSocketAddress port = PeerFetcher.address(self);
     return port != null && acceptsConnections(port);
-  }
-
-  private static String cannotChange(SerfException e) {
-    return "cannot change the tag " + PeerFetcher.TAG + " of this node: " + e.getMessage();
   }
 
   private static boolean acceptsConnections(InetSocketAddress port) {

@@ -84,13 +84,10 @@ final class SchemaNode extends AbstractJsonNode<JsonValue> {
   @Override
   protected Map<String, JsonNode> createObject() {
     Map<String, JsonNode> members = new LinkedHashMap<>();
-    node.asObject()
-        .members()
-        .forEach(
-            (name, value) -> {
-              String pointer = jsonPointer + "/" + JsonNode.encodeJsonPointer(name);
-              members.put(name, of(value, pointer, limits));
-            });
+    for (Map.Entry<String, JsonValue> field : node.asObject().members().entrySet()) {
+      String pointer = jsonPointer + "/" + JsonNode.encodeJsonPointer(field.getKey());
+      members.put(field.getKey(), of(field.getValue(), pointer, limits));
+    }
     return members;
   }
 

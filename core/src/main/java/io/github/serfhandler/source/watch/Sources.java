@@ -161,21 +161,17 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     List<Problem> found = new ArrayList<>();
     watchers.forEach(watcher -> found.addAll(watcher.problems()));
     watchers.forEach(watcher -> found.addAll(watcher.ignoredFiles(products.get())));
-    unknownProducts
-        .get()
-        .forEach(
-            (product, hint) -> {
-              // Products without a similar name may get nodes later, or are directories of other
-              // programs.
-              if (!hint.isEmpty()) {
-                found.add(
-                    Problem.warning(
-                            ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
-                        .because(
-                            "a watched source has them, and no node belongs to the product" + hint)
-                        .naming(product));
-              }
-            });
+    for (Map.Entry<String, String> unknown : unknownProducts.get().entrySet()) {
+      String product = unknown.getKey();
+      String hint = unknown.getValue();
+      // Products without a similar name may get nodes later, or are directories of other programs.
+      if (!hint.isEmpty()) {
+        found.add(
+            Problem.warning(ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
+                .because("a watched source has them, and no node belongs to the product" + hint)
+                .naming(product));
+      }
+    }
     return found;
   }
 
