@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -232,14 +230,6 @@ public final class HttpServer implements AutoCloseable {
   /** Adds a route that other machines may use only from the client networks, and with the token. */
   public HttpServer registrationRoute(String method, String path, RequestHandler handler) {
     return add(method, path, new Route(handler, Scope.REGISTRATION, options.maxBodyBytes()));
-  }
-
-  /** Returns all routes in the form {@code PUT /v1/agent/service/register}. */
-  public Set<String> routes() {
-    Set<String> all = new TreeSet<>();
-    dispatcher.routes.forEach(
-        (path, methods) -> methods.keySet().forEach(one -> all.add(one + " " + path)));
-    return all;
   }
 
   /** Computes the value of a header anew for each response that has it, even a cached one. */

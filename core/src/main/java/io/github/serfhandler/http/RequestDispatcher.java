@@ -73,8 +73,8 @@ final class RequestDispatcher extends Handler.Abstract {
   private final ConnectionLimiter limiter;
   private final System.Logger log;
   private final @Nullable ApiToken token;
-  private final SlowClients sending;
-  private final SlowClients reading;
+  final SlowClients sending;
+  final SlowClients reading;
 
   /** The pending responses of long-polling requests, by request number. */
   private final Map<Long, CompletableFuture<ServerResponse>> pendingResponses =
@@ -99,11 +99,6 @@ final class RequestDispatcher extends Handler.Abstract {
     this.token = options.token().map(ApiToken::new).orElse(null);
     this.sending = new SlowClients(Math.max(memory / 16, options.maxBodyBytes()));
     this.reading = new SlowClients(memory / 8);
-  }
-
-  /** Returns the memory used by partially received requests and unread responses, in bytes. */
-  long slowBytes() {
-    return sending.bytes() + reading.bytes();
   }
 
   /** Ends the long-polling requests, and lets no further request wait. */

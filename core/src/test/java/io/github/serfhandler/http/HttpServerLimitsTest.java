@@ -203,7 +203,7 @@ class HttpServerLimitsTest {
     start(100, LONG, 0); // The limit leaves room for one body of the maximum size.
     String half = "PUT /live HTTP/1.1\r\nHost: a\r\nContent-Length: 600\r\n\r\n" + "x".repeat(300);
     Socket first = send(half);
-    await().until(() -> server.dispatcher.slowBytes() == 600);
+    await().until(() -> slowBytes(server) == 600);
     Socket second = send(half);
     assertThat(read(first)).isEqualTo("503 too many clients are sending slowly; try again later");
     second.getOutputStream().write("x".repeat(300).getBytes(US_ASCII));
@@ -214,7 +214,7 @@ class HttpServerLimitsTest {
   void closesTheOldestClientThatDoesNotReadIfTheyNeedTooMuchMemory() throws IOException {
     start(100, LONG, 0);
     Socket first = send("GET /large HTTP/1.1\r\nHost: a\r\n\r\n");
-    await().until(() -> server.dispatcher.slowBytes() == 20_000_000);
+    await().until(() -> slowBytes(server) == 20_000_000);
     Socket second = send("GET /large HTTP/1.1\r\nHost: a\r\n\r\n");
     awaitClosed(first);
     assertThat(second.getInputStream().readNBytes(20_000_000)).hasSize(20_000_000);
@@ -261,5 +261,9 @@ class HttpServerLimitsTest {
   private static long usedMemory() {
     System.gc();
     return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+  }
+
+  private static long slowBytes(HttpServer server) {
+    return server.dispatcher.sending.bytes() + server.dispatcher.reading.bytes();
   }
 }

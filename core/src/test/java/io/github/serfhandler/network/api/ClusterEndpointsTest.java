@@ -13,6 +13,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.http.ServerRoutes;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.Scheduler;
@@ -191,7 +192,7 @@ class ClusterEndpointsTest {
     api.addTo(server);
     server.start();
     List<String> changes =
-        server.routes().stream().filter(route -> !route.startsWith("GET ")).toList();
+        ServerRoutes.of(server).stream().filter(route -> !route.startsWith("GET ")).toList();
     assertThat(changes).hasSizeGreaterThan(3);
     for (String route : changes) {
       String[] parts = route.split(" ", 2);

@@ -14,6 +14,7 @@ import io.github.serfhandler.http.LongPolls;
 import io.github.serfhandler.http.RequestHandler;
 import io.github.serfhandler.http.Sender;
 import io.github.serfhandler.http.ServerRequest;
+import io.github.serfhandler.http.ServerRoutes;
 import io.github.serfhandler.network.api.RegistrationApi;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -236,7 +237,7 @@ class ServicePermissionsTest {
                 Optional.empty()),
             new RecordingLog())) {
       api.addTo(server);
-      List<String> changes = new ArrayList<>(server.routes());
+      List<String> changes = new ArrayList<>(ServerRoutes.of(server));
       changes.removeIf(route -> route.startsWith("GET "));
       assertThat(REQUESTS).containsOnlyKeys(changes);
     }

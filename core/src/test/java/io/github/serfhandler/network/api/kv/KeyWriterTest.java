@@ -19,6 +19,7 @@ import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.config.publish.VersionClaim;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.http.ServerRoutes;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.Scheduler;
@@ -329,7 +330,7 @@ class KeyWriterTest {
             new RecordingLog());
     keys.addTo(server);
     server.start();
-    for (String route : server.routes()) {
+    for (String route : ServerRoutes.of(server)) {
       String method = route.split(" ", 2)[0];
       assertThat(send(method, "shop/db", "{}").statusCode())
           .as(route)
