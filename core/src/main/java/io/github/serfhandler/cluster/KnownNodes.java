@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -448,6 +449,14 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** Returns whether Serf lists a member as alive. */
   public static boolean isAlive(Catalog members, String name) {
     return members.node(name).filter(node -> node.status() == MemberStatus.ALIVE).isPresent();
+  }
+
+  /** Returns the names of the alive members that match a filter, in the catalog's order. */
+  public static List<String> alive(Catalog members, Predicate<Node> filter) {
+    return members.nodes().stream()
+        .filter(node -> node.status() == MemberStatus.ALIVE && filter.test(node))
+        .map(Node::name)
+        .toList();
   }
 
   public static String addressOf(Node node) {

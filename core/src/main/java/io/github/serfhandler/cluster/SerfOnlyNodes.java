@@ -13,7 +13,6 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -141,8 +140,7 @@ public final class SerfOnlyNodes {
    * preferred because the tag shows that it can respond.
    */
   private static String informant(String self, Catalog members) {
-    List<String> tagged = new ArrayList<>(names(members, KnownNodes::hasRecordTag));
-    tagged.removeIf(name -> !KnownNodes.isAlive(members, name));
+    List<String> tagged = KnownNodes.alive(members, KnownNodes::hasRecordTag);
     return tagged.isEmpty() || tagged.contains(self)
         ? self
         : tagged.get(ThreadLocalRandom.current().nextInt(tagged.size()));

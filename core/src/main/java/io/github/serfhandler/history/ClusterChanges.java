@@ -231,7 +231,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
 
   private static State state(
       Snapshot snapshot, Node node, ServiceRegistration service, NamedInstance id) {
-    String name = service.product() + "/" + service.service();
+    String name = service.path();
     Instance instance = node.instance(service);
     Verdict verdict = snapshot.verdict(instance);
     boolean isIn = verdict.isPassing();

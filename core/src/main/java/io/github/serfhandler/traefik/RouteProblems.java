@@ -86,7 +86,7 @@ public final class RouteProblems implements SnapshotListener, Supplier<List<Prob
     ServiceMetadata labels = source.metadata().labels();
 
     String name = isJoined ? source.product() + "-" + source.service() : source.service();
-    String service = source.product() + "/" + source.service();
+    String service = source.path();
     List<Listing.Entry> entries = source.metadata().listing().entries();
     if (entries.isEmpty()) {
       return Stream.of(new Member(instance.node(), name, service, Variant.of(name, "", labels)));

@@ -125,12 +125,15 @@ record Router(
         : other.routes.containsAll(routes);
   }
 
-  /** Returns false only if no request can match both routers. */
-  boolean mayOverlap(Router other) {
-    return mayOverlap(other, /* needsSamePath= */ false);
+  /** Returns whether this router may take requests from another, because of its higher priority. */
+  boolean overrides(Router other) {
+    return priority > other.priority && mayOverlap(other, /* needsSamePath= */ false);
   }
 
-  /** Returns whether the routers may overlap, if so required in regions with the same path. */
+  /**
+   * Returns false only if no request can match both routers, if so required in regions with the
+   * same path.
+   */
   boolean mayOverlap(Router other, boolean needsSamePath) {
     if (!entryPoints.isEmpty()
         && !other.entryPoints.isEmpty()

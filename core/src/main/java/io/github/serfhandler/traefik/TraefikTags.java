@@ -123,12 +123,7 @@ public final class TraefikTags {
     List<Router> own =
         routers.stream().filter(router -> isOwn.test(router.id()) && !router.isRedirect()).toList();
     return routers.stream()
-        .filter(
-            router ->
-                defines(router.service())
-                    && own.stream()
-                        .anyMatch(
-                            one -> router.priority() > one.priority() && router.mayOverlap(one)))
+        .filter(router -> defines(router.service()) && own.stream().anyMatch(router::overrides))
         .collect(Collectors.toMap(Router::id, Router::service));
   }
 

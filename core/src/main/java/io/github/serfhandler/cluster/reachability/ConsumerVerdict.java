@@ -35,7 +35,7 @@ public final class ConsumerVerdict {
    */
   public static String failure(
       Instance instance, ConsumerReports uses, Map<String, Reason> reasons) {
-    String service = instance.source().product() + "/" + instance.source().service();
+    String service = instance.source().path();
     String address = Addresses.text(instance.addr()) + ":" + instance.port();
     SortedMap<String, Reason> failures = new TreeMap<>();
     for (ConsumerReport use : uses.of(service)) {

@@ -400,8 +400,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   private static boolean isAbout(DrainAckQuery query, Instance instance) {
-    return instance.node().equals(query.node())
-        && query.isAbout(instance.source().product() + "/" + instance.source().service());
+    return instance.node().equals(query.node()) && query.isAbout(instance.source().path());
   }
 
   @Override

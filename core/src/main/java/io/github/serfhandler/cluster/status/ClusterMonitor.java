@@ -2,10 +2,8 @@ package io.github.serfhandler.cluster.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
@@ -403,11 +401,7 @@ public final class ClusterMonitor
         due = now + wait;
       }
       worker.signal();
-      down =
-          snapshot.catalog().nodes().stream()
-              .filter(node -> node.status() == MemberStatus.ALIVE && !node.down().isEmpty())
-              .map(Node::name)
-              .toList();
+      down = KnownNodes.alive(snapshot.catalog(), node -> !node.down().isEmpty());
     }
     reasons.request(down, isUrgent);
   }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster.status;
 
-import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
@@ -456,8 +455,7 @@ public final class ClusterProblems {
         continue;
       }
       for (ServiceRegistration one : node.services()) {
-        Service service =
-            services.computeIfAbsent(one.product() + "/" + one.service(), name -> new Service());
+        Service service = services.computeIfAbsent(one.path(), name -> new Service());
         if (node.status() == MemberStatus.FAILED) {
           service.failed.add(node.name());
         } else if (one.down()) {
@@ -571,7 +569,7 @@ public final class ClusterProblems {
     return "start the Serf agent on the failed node"
         + (evidence.isFailedForOthers.containsKey(name)
             ? "; if it was removed permanently, run: serf-handler remove "
-                + (NameRules.isLegal(name) ? name : "NAME")
+                + ClusterStatus.name(nodes)
             : "");
   }
 

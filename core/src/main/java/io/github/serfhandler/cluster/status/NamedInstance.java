@@ -40,11 +40,11 @@ public record NamedInstance(String id, String name, Reason reason) {
     Set<String> up = new HashSet<>();
     for (ServiceRegistration one : node.services()) {
       if (!one.down()) {
-        up.add(one.product() + "/" + one.service());
+        up.add(one.path());
       }
     }
     return instance -> {
-      String service = instance.product() + "/" + instance.service();
+      String service = instance.path();
       List<NamedInstance> ids = up.contains(service) ? of(node.name(), instance) : List.of();
       return ids.size() == 1 && ids.get(0).name.matches("\\w[\\w.-]*") ? ids.get(0).name : service;
     };

@@ -44,7 +44,9 @@ import org.jspecify.annotations.Nullable;
  * GossipBudget}.
  */
 public final class ReasonQueries implements AutoCloseable {
+  /** How much each node of the cluster adds to the maximum delay of a query for a program. */
   private static final long NANOS_PER_NODE = Duration.ofMillis(200).toNanos();
+
   private static final long RETRY_NANOS = Duration.ofSeconds(10).toNanos();
   private static final long RESTART_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -185,7 +187,8 @@ public final class ReasonQueries implements AutoCloseable {
     if (waiting().isEmpty() || !(isFirst || isUrgent)) {
       return;
     }
-    due = scheduler.nanoTime() + (isUrgent ? 0 : randomDelay(catalog.nodes().size()));
+    long maxDelay = isUrgent ? 0 : catalog.nodes().size() * NANOS_PER_NODE;
+    due = scheduler.nanoTime() + ThreadLocalRandom.current().nextLong(maxDelay + 1);
     priority = isUrgent ? Priority.PROMPT : Priority.BACKGROUND;
     worker.start(this::ask, log);
     worker.signal();
@@ -196,19 +199,6 @@ public final class ReasonQueries implements AutoCloseable {
     Map<String, Asked> waiting = new HashMap<>(asked);
     waiting.values().removeIf(node -> !node.isWaiting);
     return waiting;
-  }
-
-  /**
-   * Returns the maximum delay, in nanoseconds, of a query on behalf of a program in a cluster of
-   * the given size.
-   */
-  public static long maxDelay(int nodes) {
-    return nodes * NANOS_PER_NODE;
-  }
-
-  /** Returns a random time of up to {@link #maxDelay}. */
-  public static long randomDelay(int nodes) {
-    return ThreadLocalRandom.current().nextLong(maxDelay(nodes) + 1);
   }
 
   /**

@@ -30,7 +30,7 @@ public record RotationCount(int used, int all) {
         Verdict verdict = snapshot.verdict(node.instance(one));
         boolean isUsed = verdict.isAnnounced() && verdict.isPassing();
         services.merge(
-            one.product() + "/" + one.service(),
+            one.path(),
             new RotationCount(isUsed ? 1 : 0, 1),
             (some, more) -> new RotationCount(some.used + more.used, some.all + more.all));
       }

@@ -129,7 +129,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     }
     Map<String, List<InstanceState>> states = new HashMap<>();
     for (ServiceRegistration one : self.services()) {
-      String name = one.product() + "/" + one.service();
+      String name = one.path();
       services.computeIfAbsent(name, any -> new InstanceLoss());
       states.computeIfAbsent(name, any -> new ArrayList<>()).addAll(states(self, one));
     }

@@ -24,7 +24,6 @@ public record SuspectQuery(String service, long since) {
 
   /** Returns whether a node has an instance of the service. */
   boolean concerns(Node node) {
-    return node.services().stream()
-        .anyMatch(one -> service.equals(one.product() + "/" + one.service()));
+    return node.services().stream().anyMatch(one -> service.equals(one.path()));
   }
 }
