@@ -15,11 +15,13 @@ import io.github.serfhandler.network.api.filter.Filter;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -53,16 +55,11 @@ record AgentEndpoints(Supplier<CatalogData> present) {
         plain((data, out) -> ResponseWriter.texts(out, data.names())));
   }
 
-  /** Writes the response body for a request without parameters. */
-  private interface Writer {
-    void write(CatalogData data, Utf8Buffer out);
-  }
-
-  private RequestHandler plain(Writer writer) {
+  private RequestHandler plain(BiConsumer<CatalogData, Utf8Buffer> writer) {
     return request -> {
       CatalogData now = present.get();
       Datacenter unused = now.datacenter(now.key(request.parameter("dc")));
-      return json(out -> writer.write(now, out)).now();
+      return json(out -> writer.accept(now, out)).now();
     };
   }
 
@@ -97,30 +94,22 @@ record AgentEndpoints(Supplier<CatalogData> present) {
   }
 
   private static int count(CatalogData data, Predicate<MemberStatus> filter) {
-    int count = 0;
-    for (Member member : data.snapshot().catalog().members()) {
-      count += filter.test(member.status()) ? 1 : 0;
-    }
-    return count;
+    List<Member> members = data.snapshot().catalog().members();
+    return (int) members.stream().map(Member::status).filter(filter).count();
   }
 
   private CompletionStage<ServerResponse> members(ServerRequest request) {
     boolean wan = CatalogQuery.isTrue(request, "wan");
     Predicate<Member> filter = Filter.of(request, ResponseFields.MEMBER);
     CatalogData now = present.get();
-    return now.answer(
-            AnswerKey.of(
-                request.path() + (wan ? "?wan" : ""), request.parameter("filter").orElse("")),
-            () ->
-                json(
-                    out ->
-                        ResponseWriter.list(
-                            out,
-                            now.snapshot().catalog().members().stream()
-                                .filter(member -> !wan && filter.test(member))
-                                .toList(),
-                            member -> ResponseWriter.member(out, member))))
-        .now();
+    String path = request.path() + (wan ? "?wan" : "");
+    AnswerKey key = AnswerKey.of(path, request.parameter("filter").orElse(""));
+    return now.answer(key, () -> members(now, member -> !wan && filter.test(member))).now();
+  }
+
+  private static ServerResponse members(CatalogData data, Predicate<Member> filter) {
+    List<Member> shown = data.snapshot().catalog().members().stream().filter(filter).toList();
+    return json(out -> ResponseWriter.list(out, shown, one -> ResponseWriter.member(out, one)));
   }
 
   /**
@@ -130,8 +119,7 @@ record AgentEndpoints(Supplier<CatalogData> present) {
   private static String leader(CatalogData data) {
     for (Member member : data.snapshot().catalog().members()) {
       if (member.status() == MemberStatus.ALIVE && member.addr() != null) {
-        String address = Addresses.text(member.addr());
-        return (address.indexOf(':') < 0 ? address : "[" + address + "]") + ":" + CONSUL_PORT;
+        return Addresses.text(new InetSocketAddress(member.addr(), CONSUL_PORT));
       }
     }
     return "";

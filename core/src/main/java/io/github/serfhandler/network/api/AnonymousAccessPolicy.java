@@ -34,15 +34,18 @@ record AnonymousAccessPolicy(
     return new HttpException(403, "without api.token, " + reason + TOKEN + remedy);
   }
 
+  /** Returns this node's address in the cluster, or null if it is not known yet. */
+  @Nullable InetAddress ownAddress() {
+    Snapshot newest = snapshot.get();
+    return newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
+  }
+
   /**
    * Rejects a service unless its address is on this machine and its product is one of this node's.
    */
   void requireOwn(LocalService service) {
     InetAddress address = service.addr();
-    Snapshot newest = snapshot.get();
-    InetAddress self =
-        newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
-    if (address != null && !addresses.isLocal(address, self)) {
+    if (address != null && !addresses.isLocal(address, ownAddress())) {
       throw forbidden(
           "applications can only register addresses of this machine and its containers, not "
               + Addresses.text(address),

@@ -15,6 +15,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.ServerResponse;
+import io.github.serfhandler.network.api.Datacenter.Health;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.problem.Reason;
@@ -304,62 +305,48 @@ final class CatalogData {
       if (node == null) {
         node = new NodeEntry(instance.node(), instance.addr(), true, false, ALIVE, Map.of());
       }
-      Verdict verdict = snapshot.verdict(instance);
-      boolean passes = verdict.isPassing();
-      boolean isBypassed = passes && !verdict.isInRotation();
-      String note = reasonOf(instance);
-      String hiddenFailure = null;
-      if (passes) {
-        if (node.hasFailed()) {
-          hiddenFailure = node.note();
-        } else if (instance.source().down()) {
-          hiddenFailure = note.isEmpty() ? lookUpReason(product, service, instance) : note;
-        }
-        note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
-      } else if (!verdict.isAnnounced()) {
-        note = "failed";
-      } else if (verdict.rule() == Verdict.Rule.UNREACHABLE) {
-        note = "this node has lost contact with several nodes, and cannot connect to the instance";
-      } else if (note.isEmpty()) {
-        note = lookUpReason(product, service, instance);
-      }
+      Health health = health(product, service, instance, node);
       ServiceRegistration source = instance.source();
       Weights weights = isEven ? EVEN : source.weights();
       List<Listing.Entry> listed = source.metadata().listing().entries();
       if (listed.isEmpty()) {
-        entries.add(
-            new ServiceEntry(
-                node,
-                name,
-                instance,
-                source,
-                null,
-                weights,
-                passes,
-                isBypassed,
-                note,
-                hiddenFailure));
+        entries.add(new ServiceEntry(node, name, instance, source, null, weights, health));
       }
       boolean hasLabels = listed.stream().anyMatch(one -> !one.labels().isEmpty());
       for (Listing.Entry one : listed) {
         ServiceRegistration own =
             hasLabels ? source.with(source.metadata().with(one.labels())) : source;
         boolean hasName = !one.name().isEmpty() && NameRules.legalFor(one.name()).equals(name);
+        String shown = hasName ? one.name() : name;
+        Health state = SharedInstance.isExcluded(source, one) ? health.failing() : health;
         entries.add(
             new ServiceEntry(
-                node,
-                hasName ? one.name() : name,
-                instance,
-                own,
-                withUniqueId(one, instance),
-                weights,
-                passes && !SharedInstance.isExcluded(source, one),
-                isBypassed,
-                note,
-                hiddenFailure));
+                node, shown, instance, own, withUniqueId(one, instance), weights, state));
       }
     }
     return entries;
+  }
+
+  private Health health(String product, String service, Instance instance, NodeEntry node) {
+    Verdict verdict = snapshot.verdict(instance);
+    boolean passes = verdict.isPassing();
+    String note = reasonOf(instance);
+    String hiddenFailure = null;
+    if (passes) {
+      if (node.hasFailed()) {
+        hiddenFailure = node.note();
+      } else if (instance.source().down()) {
+        hiddenFailure = note.isEmpty() ? lookUpReason(product, service, instance) : note;
+      }
+      note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
+    } else if (!verdict.isAnnounced()) {
+      note = "failed";
+    } else if (verdict.rule() == Verdict.Rule.UNREACHABLE) {
+      note = "this node has lost contact with several nodes, and cannot connect to the instance";
+    } else if (note.isEmpty()) {
+      note = lookUpReason(product, service, instance);
+    }
+    return new Health(passes, passes && !verdict.isInRotation(), note, hiddenFailure);
   }
 
   /**

@@ -16,6 +16,7 @@ import io.github.serfhandler.util.Utf8Buffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -59,10 +60,8 @@ record CatalogEndpoints(
     server.catalogRoute(
         "/v1/catalog/nodes",
         list(request -> " nodes", ResponseFields.NODE, CatalogQuery::nodes, ResponseWriter::node));
-    server.catalogRoute("/v1/catalog/node/", node(ResponseWriter::nodeWithServices, "null"));
-    server.catalogRoute(
-        "/v1/catalog/node-services/",
-        node(ResponseWriter::nodeWithServiceList, "{\"Node\":null,\"Services\":null}"));
+    server.catalogRoute("/v1/catalog/node/", node(/* asList= */ false));
+    server.catalogRoute("/v1/catalog/node-services/", node(/* asList= */ true));
     server.catalogRoute(
         "/v1/catalog/service/", instances(ResponseWriter::catalogService, all -> all));
     server.catalogRoute(
@@ -81,7 +80,8 @@ record CatalogEndpoints(
 
   /** Applies the zone preference, unless only bypassed instances can satisfy the request. */
   static List<ServiceEntry> preferred(List<ServiceEntry> matching) {
-    List<ServiceEntry> preferred = matching.stream().filter(one -> !one.isBypassed()).toList();
+    List<ServiceEntry> preferred =
+        matching.stream().filter(one -> !one.health().isBypassed()).toList();
     return preferred.stream().anyMatch(ServiceEntry::passing) ? preferred : matching;
   }
 
@@ -101,8 +101,7 @@ record CatalogEndpoints(
       CatalogData data = present.get();
       data.datacenter(data.key(request.parameter("dc"))).instances(name(request)).stream()
           .findFirst()
-          .map(entry -> entry.instance().source())
-          .ifPresent(source -> asked.accept(source.product() + "/" + source.service()));
+          .ifPresent(entry -> asked.accept(entry.instance().source().path()));
       return answer;
     };
   }
@@ -114,8 +113,8 @@ record CatalogEndpoints(
         list(
             part,
             ResponseFields.CHECK,
-            elements,
-            (out, in, check) -> ResponseWriter.check(out, ResponseWriter.ShownCheck.of(check))));
+            query -> elements.apply(query).stream().map(Datacenter.CheckEntry::shown).toList(),
+            (out, in, check) -> ResponseWriter.check(out, check)));
   }
 
   private <T> RequestHandler list(
@@ -192,29 +191,24 @@ record CatalogEndpoints(
   }
 
   private static void services(CatalogQuery query, Predicate<ServiceEntry> filter, Utf8Buffer out) {
-    ResponseWriter.services(
-        out, query.in().tags(entry -> query.matchesNodeMeta(entry.node()) && filter.test(entry)));
+    Map<String, Set<String>> tags =
+        query.in().tags(entry -> query.matchesNodeMeta(entry.node()) && filter.test(entry));
+    ResponseWriter.object(out, tags, some -> ResponseWriter.texts(out, some));
   }
 
-  /** Writes a node with its services. */
-  private interface NodeWriter {
-    void write(Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services);
-  }
-
-  private RequestHandler node(NodeWriter writer, String unknown) {
+  private RequestHandler node(boolean asList) {
     return answer(
         request -> " all",
         ResponseFields.SERVICE,
-        (query, filter, out) ->
-            query
-                .node()
-                .ifPresentOrElse(
-                    node ->
-                        writer.write(
-                            out,
-                            query.in(),
-                            node,
-                            query.in().runningOn(node).stream().filter(filter).toList()),
-                    () -> out.ascii(unknown)));
+        (query, filter, out) -> {
+          NodeEntry node = query.node().orElse(null);
+          if (node == null) {
+            out.ascii(asList ? "{\"Node\":null,\"Services\":null}" : "null");
+          } else {
+            List<ServiceEntry> services =
+                query.in().runningOn(node).stream().filter(filter).toList();
+            ResponseWriter.nodeWithServices(out, query.in(), node, services, asList);
+          }
+        });
   }
 }

@@ -199,7 +199,7 @@ final class CatalogQuery {
     String state = name(request);
     Datacenter shown = state.equals(Check.CRITICAL) ? in.forMonitoring() : in;
     return checks(shown, /* withUnchecked= */ true).stream()
-        .filter(one -> state.equals("any") || state.equals(one.status()))
+        .filter(one -> state.equals("any") || state.equals(one.check().status()))
         .toList();
   }
 
@@ -239,7 +239,9 @@ final class CatalogQuery {
               .replaceAll(
                   check ->
                       new CheckEntry(
-                          one.node(), one, check.check().with(Check.CRITICAL, one.note())));
+                          one.node(),
+                          one,
+                          check.check().with(Check.CRITICAL, one.health().note())));
         }
       }
     }

@@ -3,15 +3,14 @@ package io.github.serfhandler.network.api;
 import static io.github.serfhandler.network.api.ConsulApi.headers;
 import static io.github.serfhandler.network.api.ResponseWriter.json;
 
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Coordinate;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.RequestHandler;
@@ -149,11 +148,7 @@ public final class ClusterEndpoints implements AutoCloseable {
     String name = rest(request, "/v1/event/fire/");
     Payload payload = Payload.of(request.body());
     CompletableFuture<Received> received = events.expect(name, payload);
-    return command(
-            client -> {
-              client.event(name, payload);
-              return true;
-            })
+    return run(client -> client.event(name, payload))
         .thenCompose(
             sent ->
                 received.exceptionally(
@@ -236,11 +231,8 @@ public final class ClusterEndpoints implements AutoCloseable {
   }
 
   private List<String> nodes(String product) {
-    return latest().catalog().nodes().stream()
-        .filter(node -> node.status() == MemberStatus.ALIVE)
-        .filter(node -> product.isEmpty() || node.products().contains(product))
-        .map(Node::name)
-        .toList();
+    return KnownNodes.alive(
+        latest().catalog(), node -> product.isEmpty() || node.products().contains(product));
   }
 
   /**

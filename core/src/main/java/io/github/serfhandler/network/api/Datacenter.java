@@ -12,6 +12,7 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.network.api.ResponseWriter.ShownCheck;
 import io.github.serfhandler.util.Addresses;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -158,6 +159,21 @@ record Datacenter(
   }
 
   /**
+   * The state of a service instance. Immutable.
+   *
+   * @param passing false if the instance is out of rotation or its node has failed
+   * @param isBypassed whether it is passing, but this node prefers other instances for their zone
+   * @param note the reason for the instance's state, or the state of its node
+   * @param hiddenFailure why the instance would be critical without fail-open and the mass-loss
+   *     guard; null if they hide nothing
+   */
+  record Health(boolean passing, boolean isBypassed, String note, @Nullable String hiddenFailure) {
+    Health failing() {
+      return new Health(/* passing= */ false, isBypassed, note, hiddenFailure);
+    }
+  }
+
+  /**
    * A service instance in the catalog. Immutable.
    *
    * @param service the service name as the application registered it
@@ -166,11 +182,6 @@ record Datacenter(
    * @param registered the entry registered through the API; null if only the settings or the tags
    *     of the node define the instance
    * @param weights the instance's share of the load relative to the other instances
-   * @param passing false if the instance is out of rotation or its node has failed
-   * @param note the reason for the instance's state, or the state of its node
-   * @param isBypassed whether it is passing, but this node prefers other instances for their zone
-   * @param hiddenFailure why the instance would be critical without fail-open and the mass-loss
-   *     guard; null if they hide nothing
    */
   record ServiceEntry(
       NodeEntry node,
@@ -179,29 +190,30 @@ record Datacenter(
       ServiceRegistration source,
       Listing.@Nullable Entry registered,
       Weights weights,
-      boolean passing,
-      boolean isBypassed,
-      String note,
-      @Nullable String hiddenFailure) {
+      Health health) {
     private ServiceEntry forMonitoring() {
-      return hiddenFailure == null
-          ? this
-          : new ServiceEntry(
-              node.forMonitoring(),
-              service,
-              instance,
-              source,
-              registered,
-              weights,
-              /* passing= */ false,
-              /* isBypassed= */ false,
-              hiddenFailure,
-              /* hiddenFailure= */ null);
+      String failure = health.hiddenFailure();
+      if (failure == null) {
+        return this;
+      }
+      Health critical = new Health(/* passing= */ false, /* isBypassed= */ false, failure, null);
+      return new ServiceEntry(
+          node.forMonitoring(), service, instance, source, registered, weights, critical);
+    }
+
+    /** Returns a copy with other metadata. */
+    ServiceEntry with(InstanceMetadata other) {
+      return new ServiceEntry(
+          node, service, instance, source.with(other), registered, weights, health);
     }
 
     /** Returns the metadata that the application registered. */
     InstanceMetadata metadata() {
       return source.metadata();
+    }
+
+    boolean passing() {
+      return health.passing();
     }
 
     /** Returns the JSON fields of the registration that serf-handler stores but does not act on. */
@@ -239,7 +251,7 @@ record Datacenter(
      * Returns whether the instance is in rotation and none of its checks is in the warning state.
      */
     boolean isPassing() {
-      return passing
+      return passing()
           && (registered == null
               ? !metadata().isWarning()
               : registered.checks().stream()
@@ -248,11 +260,12 @@ record Datacenter(
 
     /** Returns a synthetic check that represents the instance's state. */
     CheckEntry summary() {
-      String status = !passing ? Check.CRITICAL : isPassing() ? Check.PASSING : Check.WARNING;
+      String status = !passing() ? Check.CRITICAL : isPassing() ? Check.PASSING : Check.WARNING;
       return new CheckEntry(
           node,
           this,
-          new Check("service:" + id(), "Service", "", status, "", note, /* isOfNode= */ false));
+          new Check(
+              "service:" + id(), "Service", "", status, "", health.note(), /* isOfNode= */ false));
     }
 
     /**
@@ -264,7 +277,8 @@ record Datacenter(
       if (registered == null) {
         return List.of(summary());
       }
-      boolean lacksFailure = !passing && registered.checks().stream().noneMatch(Check::isCritical);
+      boolean lacksFailure =
+          !passing() && registered.checks().stream().noneMatch(Check::isCritical);
       List<CheckEntry> all = new ArrayList<>();
       for (Check check : registered.checks()) {
         if (check.isOfNode()) {
@@ -274,7 +288,9 @@ record Datacenter(
               new CheckEntry(
                   node,
                   this,
-                  lacksFailure ? check.with(Check.CRITICAL, note) : passingIfInRotation(check)));
+                  lacksFailure
+                      ? check.with(Check.CRITICAL, health.note())
+                      : passingIfInRotation(check)));
         }
       }
       if (lacksFailure && registered.checks().stream().allMatch(Check::isOfNode)) {
@@ -282,12 +298,12 @@ record Datacenter(
       }
       // Clients treat an instance with a maintenance check as being in maintenance, whatever the
       // check's status.
-      all.removeIf(one -> passing && one.check().type().equals(Check.MAINTENANCE));
+      all.removeIf(one -> passing() && one.check().type().equals(Check.MAINTENANCE));
       return all;
     }
 
     private Check passingIfInRotation(Check check) {
-      return passing && check.isCritical() ? check.with(Check.PASSING, note) : check;
+      return passing() && check.isCritical() ? check.with(Check.PASSING, health.note()) : check;
     }
   }
 
@@ -314,26 +330,18 @@ record Datacenter(
     }
 
     /** Returns all checks that apply to an instance, including {@code serfHealth}. */
-    static List<CheckEntry> allOf(ServiceEntry service) {
-      List<CheckEntry> all = new ArrayList<>(List.of(of(service.node())));
-      all.addAll(service.checks());
+    static List<ShownCheck> allOf(ServiceEntry service) {
+      List<ShownCheck> all = new ArrayList<>(List.of(of(service.node()).shown()));
+      service.checks().forEach(check -> all.add(check.shown()));
       return all;
     }
 
-    String status() {
-      return check.status();
-    }
-
-    String serviceId() {
-      return service == null ? "" : service.id();
-    }
-
-    String serviceName() {
-      return service == null ? "" : service.service();
-    }
-
-    List<String> serviceTags() {
-      return service == null ? List.of() : service.metadata().labels().tags();
+    ShownCheck shown() {
+      if (service == null) {
+        return new ShownCheck(node.name(), check, "", "", List.of());
+      }
+      List<String> tags = service.metadata().labels().tags();
+      return new ShownCheck(node.name(), check, service.id(), service.service(), tags);
     }
   }
 }

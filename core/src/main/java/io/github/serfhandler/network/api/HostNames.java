@@ -1,7 +1,5 @@
 package io.github.serfhandler.network.api;
 
-import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.schedule.Activity;
@@ -23,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +56,6 @@ final class HostNames implements AutoCloseable {
   }
 
   private final LocalServices services;
-  private final Supplier<@Nullable Snapshot> snapshot;
   private final AnonymousAccessPolicy openAccess;
   private final Resolver resolver;
   private final UserQueues lookups;
@@ -76,14 +72,12 @@ final class HostNames implements AutoCloseable {
   HostNames(
       Scheduler scheduler,
       LocalServices services,
-      Supplier<@Nullable Snapshot> snapshot,
       AnonymousAccessPolicy openAccess,
       Resolver resolver) {
     this.lookups = new UserQueues(scheduler, Activity.API_NAMES, HostNames::maxLookups, MAX_USERS);
     this.refreshes = new UserQueues(scheduler, Activity.HOST_LOOKUPS, user -> 1, Integer.MAX_VALUE);
     this.refreshThread = scheduler.worker(Activity.HOST_NAMES);
     this.services = services;
-    this.snapshot = snapshot;
     this.openAccess = openAccess;
     this.resolver = resolver;
   }
@@ -127,9 +121,7 @@ final class HostNames implements AutoCloseable {
   }
 
   private @Nullable InetAddress ownToNull(@Nullable InetAddress address) {
-    Snapshot newest = snapshot.get();
-    InetAddress own =
-        newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
+    InetAddress own = openAccess.ownAddress();
     return address == null
             || address.equals(own)
             || (address.isLoopbackAddress() && (own == null || !own.isLoopbackAddress()))

@@ -200,35 +200,30 @@ record LocalResponses(LocalServices services, Supplier<@Nullable Snapshot> snaps
   }
 
   private List<OwnCheck> nodeChecks(boolean hasSecrets) {
-    List<OwnCheck> all = new ArrayList<>();
-    services.nodeChecks().forEach(check -> all.add(check(check, null, hasSecrets)));
-    services
-        .drainer()
-        .nodeMaintenance()
-        .ifPresent(check -> all.add(new OwnCheck(shown(check, null), null)));
-    return all;
+    return checks(services.nodeChecks(), services.drainer().nodeMaintenance(), null, hasSecrets);
   }
 
   /** Returns the checks of a service, with the one that Consul's maintenance mode adds. */
   private List<OwnCheck> checks(
       ServiceState state, Map<String, List<CheckState>> byService, boolean hasSecrets) {
     LocalService service = state.service();
-    List<OwnCheck> all = new ArrayList<>();
-    for (CheckState check : byService.getOrDefault(service.id(), List.of())) {
-      all.add(check(check, service, hasSecrets));
-    }
-    services
-        .drainer()
-        .maintenance(service)
-        .ifPresent(check -> all.add(new OwnCheck(shown(check, service), null)));
-    return all;
+    List<CheckState> own = byService.getOrDefault(service.id(), List.of());
+    return checks(own, services.drainer().maintenance(service), service, hasSecrets);
   }
 
-  private OwnCheck check(CheckState state, @Nullable LocalService service, boolean hasSecrets) {
-    String output = hasSecrets ? state.unmaskedOutput() : state.output();
-    return new OwnCheck(
-        shown(state.listed(state.check().options().notes(), output), service),
-        ServiceJson.check(state.check(), hasSecrets));
+  private List<OwnCheck> checks(
+      List<CheckState> states,
+      Optional<Check> maintenance,
+      @Nullable LocalService service,
+      boolean hasSecrets) {
+    List<OwnCheck> all = new ArrayList<>();
+    for (CheckState state : states) {
+      String output = hasSecrets ? state.unmaskedOutput() : state.output();
+      ShownCheck shown = shown(state.listed(state.check().options().notes(), output), service);
+      all.add(new OwnCheck(shown, ServiceJson.check(state.check(), hasSecrets)));
+    }
+    maintenance.ifPresent(check -> all.add(new OwnCheck(shown(check, service), null)));
+    return all;
   }
 
   private ShownCheck shown(Check check, @Nullable LocalService service) {

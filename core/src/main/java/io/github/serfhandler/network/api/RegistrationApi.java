@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -116,7 +117,7 @@ public final class RegistrationApi implements AutoCloseable {
     this.log = log;
     this.openAccess = new AnonymousAccessPolicy(services, snapshot, addresses);
     this.answers = new LocalResponses(services, snapshot);
-    this.names = new HostNames(scheduler, services, snapshot, openAccess, resolver);
+    this.names = new HostNames(scheduler, services, openAccess, resolver);
   }
 
   /**
@@ -178,13 +179,8 @@ public final class RegistrationApi implements AutoCloseable {
     services.registrar().startAcceptingReports();
   }
 
-  /** A request that makes a change and whose response has no body. */
-  private interface Change {
-    void apply(ServerRequest request);
-  }
-
-  private RequestHandler change(Change change) {
-    Change published = request -> services.publish(() -> change.apply(request));
+  private RequestHandler change(Consumer<ServerRequest> change) {
+    Consumer<ServerRequest> published = request -> services.publish(() -> change.accept(request));
     return checked(
         request ->
             whenServed(apply(request, published, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
@@ -209,7 +205,7 @@ public final class RegistrationApi implements AutoCloseable {
     };
   }
 
-  private RequestHandler report(Change change) {
+  private RequestHandler report(Consumer<ServerRequest> change) {
     return checked(
         request ->
             apply(request, change, DiskAccess.stalled().isEmpty() ? REPORT_TIMEOUT : Duration.ZERO)
@@ -222,9 +218,9 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private synchronized CompletableFuture<String> apply(
-      ServerRequest request, Change change, Duration timeout) {
+      ServerRequest request, Consumer<ServerRequest> change, Duration timeout) {
     // Hold the lock so that the access check still holds when the change is applied.
-    return services.saving(() -> change.apply(request), timeout);
+    return services.saving(() -> change.accept(request), timeout);
   }
 
   /** Delays the result of saving a change until this node serves the change. */
@@ -481,14 +477,15 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void setNodeMaintenance(ServerRequest request) {
     boolean enabled = isEnabled(request);
+    String reason = request.parameter("reason").orElse("");
     if (!request.sender().allowed()) {
       openAccess.requireOnlyApplications(by(request));
-      services.drainer().drainEach(enabled, request.parameter("reason").orElse(""), by(request));
+      services.drainer().drainEach(enabled, reason, by(request));
+    } else if (enabled) {
+      services.drainer().drain(LocalServices.ALL, reason, by(request));
     } else {
-      drain(LocalServices.ALL, enabled, request);
-      if (!enabled) {
-        services.drainer().undrain(LocalServices.APPLICATIONS, by(request));
-      }
+      services.drainer().undrain(LocalServices.ALL, by(request));
+      services.drainer().undrain(LocalServices.APPLICATIONS, by(request));
     }
   }
 
@@ -498,14 +495,6 @@ public final class RegistrationApi implements AutoCloseable {
       throw new HttpException(400, "Missing value for enable; add ?enable=true or ?enable=false");
     }
     return CatalogQuery.flag(request, "enable");
-  }
-
-  private void drain(String service, boolean enabled, ServerRequest request) {
-    if (enabled) {
-      services.drainer().drain(service, request.parameter("reason").orElse(""), by(request));
-    } else {
-      services.drainer().undrain(service, by(request));
-    }
   }
 
   private static Owner by(ServerRequest request) {

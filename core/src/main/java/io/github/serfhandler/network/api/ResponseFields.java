@@ -53,18 +53,12 @@ final class ResponseFields {
           .object("Weights", ServiceEntry::weights, WEIGHTS);
 
   /** The fields of checks. */
-  static final FilterFields<CheckEntry> CHECK =
-      new FilterFields<CheckEntry>()
-          .text("Node", check -> check.node().name())
-          .text("CheckID", one -> one.check().id())
-          .text("Name", one -> one.check().name())
-          .text("Status", CheckEntry::status)
-          .text("Notes", one -> one.check().notes())
-          .text("Output", one -> one.check().output())
+  static final FilterFields<ShownCheck> CHECK =
+      check()
           .text("Type", one -> one.check().type())
-          .text("ServiceID", CheckEntry::serviceId)
-          .text("ServiceName", CheckEntry::serviceName)
-          .texts("ServiceTags", CheckEntry::serviceTags);
+          .text("ServiceID", ShownCheck::serviceId)
+          .text("ServiceName", ShownCheck::serviceName)
+          .texts("ServiceTags", ShownCheck::serviceTags);
 
   /**
    * The fields of instances, under both their catalog names and their names in {@code
@@ -117,19 +111,24 @@ final class ResponseFields {
 
   /** The fields of {@code /v1/agent/checks}. */
   static final FilterFields<ShownCheck> LOCAL_CHECK =
-      new FilterFields<ShownCheck>()
-          .text("Node", ShownCheck::node)
-          .text("CheckID", one -> one.check().id())
-          .text("Name", one -> one.check().name())
-          .text("Status", one -> one.check().status())
-          .text("Notes", one -> one.check().notes())
-          .text("Output", one -> one.check().output())
+      check()
           .text("ServiceID", ShownCheck::serviceId)
           .text("ServiceName", ShownCheck::serviceName)
           .texts("ServiceTags", ShownCheck::serviceTags)
           .text("Type", one -> one.check().type());
 
   private ResponseFields() {}
+
+  /** Returns the first fields of {@link #CHECK} and {@link #LOCAL_CHECK}. */
+  private static FilterFields<ShownCheck> check() {
+    return new FilterFields<ShownCheck>()
+        .text("Node", ShownCheck::node)
+        .text("CheckID", one -> one.check().id())
+        .text("Name", one -> one.check().name())
+        .text("Status", one -> one.check().status())
+        .text("Notes", one -> one.check().notes())
+        .text("Output", one -> one.check().output());
+  }
 
   private static String address(@Nullable InetAddress address) {
     return address == null ? "" : Addresses.text(address);

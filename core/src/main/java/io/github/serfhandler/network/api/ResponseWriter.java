@@ -20,7 +20,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -74,16 +73,7 @@ public final class ResponseWriter {
    * Immutable.
    */
   record ShownCheck(
-      String node, Check check, String serviceId, String serviceName, List<String> serviceTags) {
-    static ShownCheck of(CheckEntry entry) {
-      return new ShownCheck(
-          entry.node().name(),
-          entry.check(),
-          entry.serviceId(),
-          entry.serviceName(),
-          entry.serviceTags());
-    }
-  }
+      String node, Check check, String serviceId, String serviceName, List<String> serviceTags) {}
 
   private ResponseWriter() {}
 
@@ -139,30 +129,24 @@ public final class ResponseWriter {
     out.ascii(before == '{' ? "{}" : "}");
   }
 
-  /** Writes the names of services with their tags. */
-  static void services(Utf8Buffer out, Map<String, Set<String>> services) {
-    object(out, services, tags -> texts(out, tags));
-  }
-
-  /** Writes a node with its services as an object keyed by ID. */
+  /** Writes a node with its services, as an array or as an object keyed by ID. */
   static void nodeWithServices(
-      Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
+      Utf8Buffer out,
+      Datacenter datacenter,
+      NodeEntry node,
+      List<ServiceEntry> services,
+      boolean asList) {
     out.ascii("{\"Node\":");
     node(out, datacenter, node);
     out.ascii(",\"Services\":");
-    Map<String, ServiceEntry> byId = new LinkedHashMap<>();
-    services.forEach(entry -> byId.put(entry.id(), entry));
-    object(out, byId, entry -> service(out, ShownService.of(entry)));
-    out.ascii('}');
-  }
-
-  /** Writes a node with its services as an array. */
-  static void nodeWithServiceList(
-      Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
-    out.ascii("{\"Node\":");
-    node(out, datacenter, node);
-    out.ascii(",\"Services\":");
-    list(out, services, entry -> service(out, ShownService.of(entry)));
+    Consumer<ServiceEntry> writer = entry -> service(out, ShownService.of(entry));
+    if (asList) {
+      list(out, services, writer);
+    } else {
+      Map<String, ServiceEntry> byId = new LinkedHashMap<>();
+      services.forEach(entry -> byId.put(entry.id(), entry));
+      object(out, byId, writer);
+    }
     out.ascii('}');
   }
 
@@ -212,10 +196,7 @@ public final class ResponseWriter {
     node(out, datacenter, entry.node());
     out.ascii(",\"Service\":");
     service(out, ShownService.of(entry));
-    list(
-        out.ascii(",\"Checks\":"),
-        CheckEntry.allOf(entry),
-        check -> check(out, ShownCheck.of(check)));
+    list(out.ascii(",\"Checks\":"), CheckEntry.allOf(entry), check -> check(out, check));
     out.ascii('}');
   }
 

@@ -64,16 +64,6 @@ final class RoutedServices {
   private ServiceEntry routed(ServiceEntry entry) {
     ServiceMetadata labels = entry.metadata().labels();
     List<String> tags = plan.apply(variantOf(entry), labels.tags(), entry.instance().port());
-    return new ServiceEntry(
-        entry.node(),
-        entry.service(),
-        entry.instance(),
-        entry.source().with(entry.metadata().with(new ServiceMetadata(tags, labels.meta()))),
-        entry.registered(),
-        entry.weights(),
-        entry.passing(),
-        entry.isBypassed(),
-        entry.note(),
-        entry.hiddenFailure());
+    return entry.with(entry.metadata().with(new ServiceMetadata(tags, labels.meta())));
   }
 }

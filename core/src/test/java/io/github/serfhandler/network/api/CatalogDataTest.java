@@ -84,7 +84,7 @@ class CatalogDataTest {
     CatalogData shown =
         new CatalogData(new Snapshot("c", catalog, view, Map.of()), DownReasons.NONE, false);
     assertThat(shown.datacenter("shop").instances("web"))
-        .extracting(ServiceEntry::note)
+        .extracting(entry -> entry.health().note())
         .contains("connection refused", "Agent alive and reachable");
     assertThat(shown.withoutReason()).containsExactly("b");
   }

@@ -31,7 +31,6 @@ class HostNamesTest {
       new HostNames(
           Scheduler.SYSTEM,
           services,
-          () -> null,
           new AnonymousAccessPolicy(services, () -> null, new NodeAddresses()),
           this::resolve);
 

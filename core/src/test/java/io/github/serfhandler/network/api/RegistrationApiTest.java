@@ -319,7 +319,6 @@ class RegistrationApiTest {
         new HostNames(
             Scheduler.SYSTEM,
             services,
-            () -> SNAPSHOT,
             new AnonymousAccessPolicy(services, () -> SNAPSHOT, new NodeAddresses()),
             host -> InetAddress.getByName(names.getOrDefault(host, host)));
     names.put("db.lan", "10.0.0.1");

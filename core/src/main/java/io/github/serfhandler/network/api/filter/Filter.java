@@ -132,9 +132,9 @@ public final class Filter<T> {
     Predicate<T> inner;
     if (skip("not")) {
       inner = not().negate();
-    } else if (skip('(')) {
+    } else if (skipSymbol("(")) {
       inner = or();
-      if (!skip(')')) {
+      if (!skipSymbol(")")) {
         throw expected("\")\"");
       }
     } else {
@@ -146,9 +146,9 @@ public final class Filter<T> {
 
   private Predicate<T> match() {
     Operand left = operand("a field");
-    if (skip('=', '=')) {
+    if (skipSymbol("==")) {
       return test(left, Operator.EQUALS, false, value());
-    } else if (skip('!', '=')) {
+    } else if (skipSymbol("!=")) {
       return test(left, Operator.EQUALS, true, value());
     } else if (skip("is")) {
       boolean negated = skip("not");
@@ -226,7 +226,7 @@ public final class Filter<T> {
       throw expected("a name in quotes");
     }
     String name = quoted();
-    if (!skip(']')) {
+    if (!skipSymbol("]")) {
       throw expected("\"]\"");
     }
     return name;
@@ -278,15 +278,9 @@ public final class Filter<T> {
     return index < text.length() ? text.charAt(index) : END;
   }
 
-  private boolean skip(char symbol) {
-    boolean isNext = peek() == symbol;
-    next += isNext ? 1 : 0;
-    return isNext;
-  }
-
-  private boolean skip(char first, char second) {
-    boolean isNext = peek() == first && at(next + 1) == second;
-    next += isNext ? 2 : 0;
+  private boolean skipSymbol(String symbol) {
+    boolean isNext = peek() != END && text.startsWith(symbol, next);
+    next += isNext ? symbol.length() : 0;
     return isNext;
   }
 

@@ -97,6 +97,16 @@ public final class FilterFields<T> {
     return this;
   }
 
+  /** Adds a field that has no subfields. */
+  private FilterFields<T> addLeaf(String name, Function<Comparison, Predicate<T>> field) {
+    return add(
+        name,
+        (rest, test) -> {
+          requireEnd(rest);
+          return field.apply(test);
+        });
+  }
+
   private static void requireEnd(List<String> rest) {
     if (!rest.isEmpty()) {
       throw new IllegalArgumentException(
@@ -106,21 +116,14 @@ public final class FilterFields<T> {
 
   /** Adds a string field, for which {@code in} tests for a substring. */
   public FilterFields<T> text(String name, Function<T, String> getter) {
-    return add(
-        name,
-        (rest, test) -> {
-          requireEnd(rest);
-          Predicate<@Nullable String> matches = text(test);
-          return element -> matches.test(getter.apply(element));
-        });
+    return addLeaf(name, test -> ofText(getter, test));
   }
 
   /** Adds the field {@code Datacenter}. */
   public FilterFields<T> datacenter() {
-    return add(
+    return addLeaf(
         "Datacenter",
-        (rest, test) -> {
-          requireEnd(rest);
+        test -> {
           boolean matches = text(test).test(test.datacenter());
           return element -> matches;
         });
@@ -128,54 +131,42 @@ public final class FilterFields<T> {
 
   /** Adds a boolean field. */
   public FilterFields<T> flag(String name, Predicate<T> getter) {
-    return add(
-        name,
-        (rest, test) -> {
-          requireEnd(rest);
-          if (test.operator() != Operator.EQUALS) {
-            throw test.unsupported("true or false");
-          }
-          boolean value = test.value().equalsIgnoreCase("true");
-          if (!value && !test.value().equalsIgnoreCase("false")) {
-            throw new IllegalArgumentException(
-                "expected true or false, found " + SafeText.quote(test.value()));
-          }
-          return test.of(element -> getter.test(element) == value);
-        });
+    return addLeaf(name, test -> ofFlag(getter, test));
+  }
+
+  private static <T> Predicate<T> ofFlag(Predicate<T> getter, Comparison test) {
+    if (test.operator() != Operator.EQUALS) {
+      throw test.unsupported("true or false");
+    }
+    boolean value = test.value().equalsIgnoreCase("true");
+    if (!value && !test.value().equalsIgnoreCase("false")) {
+      throw new IllegalArgumentException(
+          "expected true or false, found " + SafeText.quote(test.value()));
+    }
+    return test.of(element -> getter.test(element) == value);
   }
 
   /** Adds an integer field. */
   public FilterFields<T> number(String name, ToLongFunction<T> getter) {
-    return add(
-        name,
-        (rest, test) -> {
-          requireEnd(rest);
-          if (test.operator() != Operator.EQUALS) {
-            throw test.unsupported("a number");
-          }
-          long value;
-          try {
-            value = Long.parseLong(test.value());
-          } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(
-                "expected a number, found " + SafeText.quote(test.value()));
-          }
-          return test.of(element -> getter.applyAsLong(element) == value);
-        });
+    return addLeaf(name, test -> ofNumber(getter, test));
+  }
+
+  private static <T> Predicate<T> ofNumber(ToLongFunction<T> getter, Comparison test) {
+    if (test.operator() != Operator.EQUALS) {
+      throw test.unsupported("a number");
+    }
+    try {
+      long value = Long.parseLong(test.value());
+      return test.of(element -> getter.applyAsLong(element) == value);
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException(
+          "expected a number, found " + SafeText.quote(test.value()));
+    }
   }
 
   /** Adds a field with a list of strings, for which {@code in} tests for an element. */
-  public FilterFields<T> texts(String name, Function<T, ? extends Collection<String>> getter) {
-    return add(
-        name,
-        (rest, test) -> {
-          requireEnd(rest);
-          return switch (test.operator()) {
-            case CONTAINS -> test.of(element -> getter.apply(element).contains(test.value()));
-            case IS_EMPTY -> test.of(element -> getter.apply(element).isEmpty());
-            default -> throw test.unsupported("a list; use \"in\"");
-          };
-        });
+  public FilterFields<T> texts(String name, Function<T, Collection<String>> getter) {
+    return addLeaf(name, test -> ofCollection(getter, test, "a list; use \"in\""));
   }
 
   /** Adds a field with a map of strings, for which {@code in} tests for a key. */
@@ -214,10 +205,15 @@ public final class FilterFields<T> {
 
   private static <T> Predicate<T> ofMap(
       Function<T, ? extends Map<String, ?>> getter, Comparison test) {
+    return ofCollection(element -> getter.apply(element).keySet(), test, "a map; add a key");
+  }
+
+  private static <T> Predicate<T> ofCollection(
+      Function<T, Collection<String>> getter, Comparison test, String kind) {
     return switch (test.operator()) {
-      case CONTAINS -> test.of(element -> getter.apply(element).containsKey(test.value()));
+      case CONTAINS -> test.of(element -> getter.apply(element).contains(test.value()));
       case IS_EMPTY -> test.of(element -> getter.apply(element).isEmpty());
-      default -> throw test.unsupported("a map; add a key");
+      default -> throw test.unsupported(kind);
     };
   }
 
@@ -240,14 +236,14 @@ public final class FilterFields<T> {
     return add(
         name,
         (rest, test) -> {
-          Predicate<U> matches = rest.isEmpty() ? named(text, text(test)) : parts.test(rest, test);
+          Predicate<U> matches = rest.isEmpty() ? ofText(text, test) : parts.test(rest, test);
           return element -> matches.test(getter.apply(element));
         });
   }
 
-  private static <U> Predicate<U> named(
-      Function<U, String> text, Predicate<@Nullable String> matches) {
-    return element -> matches.test(text.apply(element));
+  private static <T> Predicate<T> ofText(Function<T, String> getter, Comparison test) {
+    Predicate<@Nullable String> matches = text(test);
+    return element -> matches.test(getter.apply(element));
   }
 
   /** Adds a list of objects, which matches if any element does. */
