@@ -13,7 +13,7 @@ import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.RequestHandler;
 import io.github.serfhandler.http.ServerRequest;
-import io.github.serfhandler.http.ServerResponse;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.problem.ProblemList;
@@ -94,7 +94,6 @@ public final class Dashboard implements AutoCloseable {
         new PageState(
             scheduler,
             options,
-            StaticFiles.version(),
             new LocalSections(work, services, options.plainFiles()),
             problems,
             monitor,
@@ -133,17 +132,12 @@ public final class Dashboard implements AutoCloseable {
     server.route(
         "GET",
         "/ui/data/config/nodes",
-        onQueryThread(request -> Details.response(others.key(snapshot(), Details.key(request)))));
+        onQueryThread(request -> others.key(snapshot(), Details.key(request))));
     server.route(
         "GET",
         "/ui/data/turns",
-        onQueryThread(
-            request ->
-                Details.response(others.rolloutPositions(snapshot(), Details.key(request)))));
-    server.route(
-        "GET",
-        "/ui/data/map",
-        onQueryThread(request -> Details.response(others.coordinates(snapshot()))));
+        onQueryThread(request -> others.rolloutPositions(snapshot(), Details.key(request))));
+    server.route("GET", "/ui/data/map", onQueryThread(request -> others.coordinates(snapshot())));
   }
 
   /**
@@ -162,13 +156,13 @@ public final class Dashboard implements AutoCloseable {
   }
 
   /** Wraps a handler so that it runs on the only thread that may use {@link #others}. */
-  private RequestHandler onQueryThread(Function<ServerRequest, ServerResponse> handler) {
+  private RequestHandler onQueryThread(Function<ServerRequest, JsonValue> handler) {
     return request -> {
       try {
         return supplyAsync(
             () -> {
               try {
-                return handler.apply(request);
+                return Details.response(handler.apply(request));
               } catch (SerfException e) {
                 throw new HttpException(503, String.valueOf(e.getMessage()));
               }

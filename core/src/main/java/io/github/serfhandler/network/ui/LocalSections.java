@@ -3,8 +3,10 @@ package io.github.serfhandler.network.ui;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.files.managed.GroupStatus.FileStatus;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.network.ui.Overview.Section;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -26,79 +28,9 @@ import java.util.function.Supplier;
 final class LocalSections {
   private static final long MINUTE = 60_000;
 
-  /**
-   * A file as the page shows it.
-   *
-   * @param state a {@link GroupStatus.State}, {@code reloading}, or {@code unread} if the file's
-   *     program fails to reload it
-   * @param reason one line that says why the file is out of date
-   * @param output the reason including the program's full output
-   */
-  private record ShownFile(String path, String state, String reason, String output) {
-    JsonValue json() {
-      return JsonObject.builder()
-          .put("path", path)
-          .put("state", state)
-          .put("reason", reason)
-          .put("output", output)
-          .build();
-    }
-  }
-
-  private record ShownCheck(
-      String service, String name, String status, String output, String since) {
-    ShownCheck(String service, CheckState state) {
-      this(
-          service,
-          state.check().name().isEmpty()
-              ? state.check().kind().name().toLowerCase(Locale.ROOT)
-              : state.check().name(),
-          state.status().word(),
-          state.problem().isEmpty() ? state.output() : state.problem(),
-          state.since().toString());
-    }
-
-    JsonValue json() {
-      return JsonObject.builder()
-          .put("service", service)
-          .put("check", name)
-          .put("status", status)
-          .put("output", output)
-          .put("since", since)
-          .build();
-    }
-  }
-
-  /**
-   * A configuration source as the page shows it.
-   *
-   * @param lastSuccess the time of the last successful sync, rounded down to the minute because it
-   *     changes constantly
-   */
-  private record ShownStore(String name, boolean fails, int keys, long lastSuccess, String commit) {
-    ShownStore(SourceStatus store) {
-      this(
-          store.name(),
-          !store.failure().isEmpty(),
-          store.keys(),
-          store.lastSuccess() / MINUTE * MINUTE,
-          store.checkout().map(Checkout::toString).orElse(""));
-    }
-
-    JsonValue json() {
-      return JsonObject.builder()
-          .put("name", name)
-          .put("fails", fails)
-          .put("keys", keys)
-          .put("lastSuccess", lastSuccess)
-          .put("commit", commit)
-          .build();
-    }
-  }
-
   private final Supplier<LocalStatus> work;
   private final LocalServices services;
-  private final List<ShownFile> plainFiles;
+  private final List<JsonValue> plainFiles;
 
   /**
    * Creates an instance. {@code plainFiles} are the files that are written without a check or a
@@ -109,16 +41,14 @@ final class LocalSections {
     this.services = services;
     this.plainFiles =
         plainFiles.stream()
-            .map(
-                path ->
-                    new ShownFile(path.toAbsolutePath().normalize().toString(), "current", "", ""))
+            .map(path -> file(path.toAbsolutePath().normalize().toString(), "current", "", ""))
             .toList();
   }
 
   /** Returns the current sections. */
   Map<String, Section> collect() {
     LocalStatus present = work.get();
-    List<ShownFile> files = new ArrayList<>();
+    List<JsonValue> files = new ArrayList<>();
 
     for (GroupStatus group : present.files().get()) {
       group.files().forEach(file -> files.add(file(group, file)));
@@ -126,15 +56,10 @@ final class LocalSections {
     files.addAll(plainFiles);
 
     return Map.of(
-        "files",
-        Section.of(files, ShownFile::json),
-        "checks",
-        Section.of(checks(), ShownCheck::json),
-        "stores",
-        Section.of(
-            present.sources().get().stream().map(ShownStore::new).toList(), ShownStore::json),
-        "rollouts",
-        Section.of(present.rollouts().get(), LocalSections::json));
+        "files", Section.of(JsonArray.of(files)),
+        "checks", Section.of(checks()),
+        "stores", Section.of(Json.toArray(present.sources().get(), LocalSections::source)),
+        "rollouts", Section.of(present.rollouts().get(), LocalSections::json));
   }
 
   private static JsonValue json(RolloutProgress rollout) {
@@ -149,23 +74,61 @@ final class LocalSections {
         .build();
   }
 
-  private static ShownFile file(GroupStatus group, FileStatus file) {
+  private static JsonValue file(GroupStatus group, FileStatus file) {
     String path = file.path().toAbsolutePath().toString();
     if (file.state() != GroupStatus.State.CURRENT || !group.reloadPending()) {
       String state = file.state().name().toLowerCase(Locale.ROOT);
-      return new ShownFile(path, state, file.cause(), file.reason());
+      return file(path, state, file.cause(), file.reason());
     }
     String state = group.problem().isEmpty() ? "reloading" : "unread";
-    return new ShownFile(path, state, group.cause(), group.problem());
+    return file(path, state, group.cause(), group.problem());
   }
 
-  private List<ShownCheck> checks() {
+  /**
+   * Returns a file as the page shows it.
+   *
+   * @param state a {@link GroupStatus.State}, {@code reloading}, or {@code unread} if the file's
+   *     program fails to reload it
+   * @param reason one line that says why the file is out of date
+   * @param output the reason including the program's full output
+   */
+  private static JsonValue file(String path, String state, String reason, String output) {
+    return JsonObject.builder()
+        .put("path", path)
+        .put("state", state)
+        .put("reason", reason)
+        .put("output", output)
+        .build();
+  }
+
+  private static JsonValue source(SourceStatus source) {
+    return JsonObject.builder()
+        .put("name", source.name())
+        .put("fails", !source.failure().isEmpty())
+        .put("keys", source.keys())
+        // The time is rounded down to the minute, because it changes constantly.
+        .put("lastSuccess", source.lastSuccess() / MINUTE * MINUTE)
+        .put("commit", source.checkout().map(Checkout::toString).orElse(""))
+        .build();
+  }
+
+  private JsonArray checks() {
     Map<String, String> names = new HashMap<>();
     for (ServiceState state : services.services()) {
       names.put(state.service().id(), state.service().toString());
     }
-    return services.checks().stream()
-        .map(check -> new ShownCheck(names.getOrDefault(check.serviceId(), ""), check))
-        .toList();
+    return Json.toArray(
+        services.checks(), one -> check(names.getOrDefault(one.serviceId(), ""), one));
+  }
+
+  private static JsonValue check(String service, CheckState state) {
+    String name = state.check().name();
+    return JsonObject.builder()
+        .put("service", service)
+        .put("check", name.isEmpty() ? state.check().kind().name().toLowerCase(Locale.ROOT) : name)
+        .put("status", state.status().word())
+        .put("output", state.problem().isEmpty() ? state.output() : state.problem())
+        .put("since", state.since().toString())
+        .build();
   }
 }

@@ -18,8 +18,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 
 /** Tracks since when each node has been in its state, for the dashboard. Not thread-safe. */
 final class NodeHistory {
@@ -63,7 +61,7 @@ final class NodeHistory {
           .put("invalid", !node.problems().isEmpty())
           .put("products", JsonArray.ofTexts(node.products()))
           .put("services", JsonArray.ofTexts(services))
-          .put("down", JsonArray.ofTexts(List.copyOf(down(node))))
+          .put("down", JsonArray.ofTexts(down(node)))
           .put("drained", !services.isEmpty() && NamedInstance.mayBeNodeDrain(node))
           .put("standby", JsonArray.ofTexts(standby))
           .put("tags", JsonArray.of(tags))
@@ -183,13 +181,7 @@ final class NodeHistory {
   }
 
   /** Returns the services of a node that fail their checks or are drained. */
-  static Set<String> down(Node node) {
-    Set<String> services = new TreeSet<>();
-    for (ServiceRegistration service : node.services()) {
-      if (service.down()) {
-        services.add(service.toString());
-      }
-    }
-    return services;
+  static List<String> down(Node node) {
+    return node.down().stream().map(ServiceRegistration::toString).distinct().sorted().toList();
   }
 }

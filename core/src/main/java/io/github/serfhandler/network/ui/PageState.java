@@ -61,7 +61,10 @@ final class PageState implements AutoCloseable {
 
   private final Scheduler scheduler;
   private final Dashboard.Options options;
-  private final String page;
+
+  /** A version string that changes with the page's scripts. */
+  private final String page = StaticFiles.version();
+
   private final ProblemList problems;
   private final ClusterMonitor monitor;
   private final History changes;
@@ -100,15 +103,10 @@ final class PageState implements AutoCloseable {
   /** A snapshot that the executor thread has not processed yet. */
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
-  /**
-   * Creates a state that is empty until the first snapshot.
-   *
-   * @param page a version string that changes with the page's scripts
-   */
+  /** Creates a state that is empty until the first snapshot. */
   PageState(
       Scheduler scheduler,
       Dashboard.Options options,
-      String page,
       LocalSections local,
       ProblemList problems,
       ClusterMonitor monitor,
@@ -118,7 +116,6 @@ final class PageState implements AutoCloseable {
     this.scheduler = scheduler;
     this.timer = scheduler.worker(Activity.DASHBOARD_TIMER);
     this.options = options;
-    this.page = page;
     this.local = local;
     this.problems = problems;
     this.monitor = monitor;
@@ -278,7 +275,7 @@ final class PageState implements AutoCloseable {
 
     sections.put("agentLost", Section.of(JsonValue.of(agentLost)));
     sections.put("problems", Section.of(found, Problem::json));
-    sections.put("uses", ServiceSections.uses(monitor.uses()));
+    sections.put("uses", Section.of(monitor.uses(), ServiceSections::json));
     sections.putAll(local.collect());
     if (snapshot != null) {
       updateReasons(snapshot.catalog());

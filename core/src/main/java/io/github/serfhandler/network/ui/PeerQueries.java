@@ -1,14 +1,13 @@
 package io.github.serfhandler.network.ui;
 
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Coordinate;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.cluster.status.NodeStatus;
@@ -32,7 +31,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +68,7 @@ final class PeerQueries {
    */
   JsonValue key(Snapshot snapshot, Key key) {
     Set<String> silent = ofProduct(snapshot, key.product());
-    List<String> all = alive(snapshot, any -> true);
+    List<String> all = KnownNodes.alive(snapshot.catalog(), any -> true);
     Map<String, ConfigStatus> answers = new TreeMap<>();
     try (SerfClient client = agent.get()) {
       ClusterQuery nodes = new ClusterQuery(client, all);
@@ -107,7 +105,7 @@ final class PeerQueries {
    * @return {@code [NAME, BATCH, POSITION]} for each node that reports its position in time
    */
   JsonValue rolloutPositions(Snapshot snapshot, Key key) {
-    List<String> all = alive(snapshot, any -> true);
+    List<String> all = KnownNodes.alive(snapshot.catalog(), any -> true);
     // The query must run until its timeout, or Serf logs an error. The timeout is therefore short,
     // and the page asks again for late nodes.
     QueryRequest.Builder question =
@@ -142,7 +140,8 @@ final class PeerQueries {
 
   /** Returns the alive nodes of a product. */
   private static Set<String> ofProduct(Snapshot snapshot, String product) {
-    return new TreeSet<>(alive(snapshot, node -> node.products().contains(product)));
+    return new TreeSet<>(
+        KnownNodes.alive(snapshot.catalog(), node -> node.products().contains(product)));
   }
 
   private static String drift(KeyStatus status) {
@@ -150,16 +149,6 @@ final class PeerQueries {
     return status.drift().isEmpty() || rejected.isEmpty()
         ? status.drift() + rejected
         : status.drift() + ", " + rejected;
-  }
-
-  private static List<String> alive(Snapshot snapshot, Predicate<Node> filter) {
-    List<String> names = new ArrayList<>();
-    for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() == MemberStatus.ALIVE && filter.test(node)) {
-        names.add(node.name());
-      }
-    }
-    return names;
   }
 
   /**
@@ -174,7 +163,7 @@ final class PeerQueries {
     }
     List<JsonArray> rows = new ArrayList<>();
     try (SerfClient client = agent.get()) {
-      for (String name : alive(snapshot, any -> true)) {
+      for (String name : KnownNodes.alive(snapshot.catalog(), any -> true)) {
         client.coordinate(name).ifPresent(found -> rows.add(row(name, found)));
       }
     }

@@ -20,15 +20,8 @@ import java.util.stream.Stream;
 final class ServiceSections {
   private ServiceSections() {}
 
-  /**
-   * Returns the section that lists the consumers of each service and which instances they can
-   * reach.
-   */
-  static Section uses(List<ConsumerReport> uses) {
-    return Section.of(uses, ServiceSections::json);
-  }
-
-  private static JsonValue json(ConsumerReport use) {
+  /** Returns the row that shows which instances of a service a consumer reaches. */
+  static JsonValue json(ConsumerReport use) {
     List<JsonArray> unreached = new ArrayList<>();
     use.unreached()
         .forEach((node, why) -> unreached.add(JsonArray.ofTexts(List.of(node, why.text()))));
