@@ -216,12 +216,13 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private void send(Collection<Member> members, byte[] payload, boolean overTcp) {
     if (isAvailable() && !members.isEmpty()) {
-      List<InetSocketAddress> to = addresses(members);
-      withTime(
-          payload.length,
-          /* isChange= */ false,
-          ltime -> send(to, payload, ltime, overTcp, /* isChange= */ false));
+      sendWithTime(addresses(members), payload, overTcp, /* isChange= */ false);
     }
+  }
+
+  private void sendWithTime(
+      List<InetSocketAddress> to, byte[] payload, boolean overTcp, boolean isChange) {
+    withTime(payload.length, isChange, ltime -> send(to, payload, ltime, overTcp, isChange));
   }
 
   private void send(
@@ -263,10 +264,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       known = time;
     }
     if (known < 0) {
-      withTime(
-          payload.length,
-          /* isChange= */ true,
-          ltime -> send(to, payload, ltime, /* overTcp= */ false, /* isChange= */ true));
+      sendWithTime(to, payload, /* overTcp= */ false, /* isChange= */ true);
       return;
     }
     byte[] query = SerfMessage.query(NAME, payload, known);

@@ -93,19 +93,14 @@ public final class LocalRecord {
     this.random = random;
     this.isFromEarlierRelease =
         saved.member("record").isPresent() && saved.member("format").isEmpty();
-    saved
-        .member("record")
-        .ifPresent(
-            json -> {
-              NodeRecord record = NodeRecord.parse(json.asObject());
-              SortedMap<String, RecordedService> services = new TreeMap<>();
-              record
-                  .services()
-                  .forEach((endpoint, text) -> services.put(endpoint, RecordedService.parse(text)));
-              present = new State(record, saved.required("secret").asText(), services);
-              sent = present;
-              isRestored = true;
-            });
+    if (saved.member("record").isPresent()) {
+      NodeRecord record = NodeRecord.parse(saved.required("record").asObject());
+      SortedMap<String, RecordedService> services = new TreeMap<>();
+      record.services().forEach((key, text) -> services.put(key, RecordedService.parse(text)));
+      present = new State(record, saved.required("secret").asText(), services);
+      sent = present;
+      isRestored = true;
+    }
     readers.addAll(Json.texts(Json.array(saved, "readers")));
   }
 

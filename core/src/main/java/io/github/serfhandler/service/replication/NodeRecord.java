@@ -194,20 +194,17 @@ final class NodeRecord {
 
   private static NodeRecord read(
       JsonObject json, SortedMap<String, String> services, JsonValue changed) {
-    changed
-        .asObject()
-        .members()
-        .forEach(
-            (endpoint, service) -> {
-              // Otherwise one key could expand to thousands of services.
-              if (endpoint.length() > MAX_SERVICE_KEY
-                  || endpoint.indexOf(',') >= 0
-                  || endpoint.indexOf('/') != endpoint.lastIndexOf('/')) {
-                throw new IllegalArgumentException(
-                    "an entry of the record does not describe exactly one instance");
-              }
-              services.put(endpoint, new String(service.asObject().canonical(), UTF_8));
-            });
+    for (Map.Entry<String, JsonValue> service : changed.asObject().members().entrySet()) {
+      String endpoint = service.getKey();
+      // Otherwise one key could expand to thousands of services.
+      if (endpoint.length() > MAX_SERVICE_KEY
+          || endpoint.indexOf(',') >= 0
+          || endpoint.indexOf('/') != endpoint.lastIndexOf('/')) {
+        throw new IllegalArgumentException(
+            "an entry of the record does not describe exactly one instance");
+      }
+      services.put(endpoint, new String(service.getValue().asObject().canonical(), UTF_8));
+    }
     NodeRecord record =
         new NodeRecord(json.required("node").asText(), json.required("next").asText(), services);
     if (services.size() > MAX_SERVICES || record.size > MAX_SIZE) {

@@ -115,14 +115,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     void send(Collection<Member> members, byte[] message);
 
     /** Sends a latency-critical message, which the caller soon repeats with {@link #send}. */
-    default void sendFirst(Collection<Member> members, byte[] message) {
-      send(members, message);
-    }
+    void sendFirst(Collection<Member> members, byte[] message);
 
     /** Sends a message over TCP. A member that also gets it from {@link #send} receives it once. */
-    default void sendOverTcp(Collection<Member> members, byte[] message) {
-      send(members, message);
-    }
+    void sendOverTcp(Collection<Member> members, byte[] message);
 
     /** Returns the maximum length of a message that fits into one UDP packet. */
     int maxPacket();
@@ -136,9 +132,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     boolean hasFailed();
 
     /** Returns whether the cluster is overloaded, so that responses are probably late. */
-    default boolean isOverloaded() {
-      return false;
-    }
+    boolean isOverloaded();
   }
 
   /** What this node knows about the releases that other nodes run. Methods must not block. */
@@ -553,7 +547,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         own.record().ifPresent(record -> announce(record, now));
       }
       next = Math.min(repeat(now), sendRequests(now));
-      if (!own.isRestored() && responses.hasRequests()) {
+      if (!own.isRestored()) {
         responses.send(now, (request, message) -> respond(request, message, now));
       }
       next = Math.min(next, sendProbes(now));

@@ -4,11 +4,13 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Deflate;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import java.util.zip.Inflater;
+import java.util.zip.InflaterInputStream;
 
 /** Encodes the payload of {@link DirectMessages}: JSON, compressed by raw deflate. Stateless. */
 final class RecordMessage {
@@ -34,23 +36,11 @@ final class RecordMessage {
   static byte[] text(byte[] message) {
     Inflater inflater = new Inflater(/* nowrap= */ true);
     try {
-      inflater.setInput(message);
-      byte[] text = new byte[Math.min(MAX_BYTES, 8 * message.length + 64)];
-      int length = 0;
-      while (length < MAX_BYTES) {
-        if (length == text.length) {
-          text = Arrays.copyOf(text, Math.min(MAX_BYTES, 2 * text.length));
-        }
-        int read = inflater.inflate(text, length, text.length - length);
-        length += read;
-        if (inflater.finished()) {
-          return Arrays.copyOf(text, length);
-        } else if (read == 0) {
-          throw new IllegalArgumentException("the message is truncated");
-        }
-      }
-      return text;
-    } catch (DataFormatException e) {
+      return new InflaterInputStream(new ByteArrayInputStream(message), inflater)
+          .readNBytes(MAX_BYTES);
+    } catch (EOFException e) {
+      throw new IllegalArgumentException("the message is truncated");
+    } catch (IOException e) {
       throw new IllegalArgumentException("cannot decompress the message: " + e.getMessage());
     } finally {
       inflater.end();

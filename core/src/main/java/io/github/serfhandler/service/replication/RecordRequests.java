@@ -76,6 +76,7 @@ final class RecordRequests {
 
   /** The state of the requests for one record. It is kept until shortly after the response. */
   private static final class Pending {
+    final String node;
     final String id;
 
     /** Whether the record is needed, and not only a subscription. */
@@ -99,7 +100,8 @@ final class RecordRequests {
     /** When the request is sent again or discarded. */
     long due;
 
-    Pending(String id) {
+    Pending(String node, String id) {
+      this.node = node;
       this.id = id;
     }
   }
@@ -171,7 +173,7 @@ final class RecordRequests {
 
   @GuardedBy("this")
   private void subscribeLater(String node, long now) {
-    Pending next = new Pending(LocalRecord.secret(random));
+    Pending next = new Pending(node, LocalRecord.secret(random));
     next.due = now + SUBSCRIBE_NANOS + jitter(SUBSCRIBE_JITTER_NANOS_PER_NODE);
     pending.put(node, next);
   }
@@ -184,7 +186,8 @@ final class RecordRequests {
    */
   synchronized void ask(String node, String hash, long now) {
     Pending last = pending.get(node);
-    Pending next = last == null || last.isAnswered ? new Pending(LocalRecord.secret(random)) : last;
+    Pending next =
+        last == null || last.isAnswered ? new Pending(node, LocalRecord.secret(random)) : last;
     if (next.isUrgent
         && (next.attempts == 0 || next.due - now <= PAUSE_NANOS || next.seen.equals(hash))) {
       return;
@@ -251,27 +254,23 @@ final class RecordRequests {
    * @param isOverloaded whether responses are probably just late, so that pauses are longer
    */
   synchronized List<Request> takeDue(long now, boolean isOverloaded) {
-    List<Map.Entry<String, Pending>> due = new ArrayList<>();
-    for (Map.Entry<String, Pending> one : pending.entrySet()) {
-      if (one.getValue().due - now <= 0) {
-        one.getValue().isInBatch = false;
-        due.add(Map.entry(one.getKey(), one.getValue()));
-      }
-    }
+    List<Pending> due = new ArrayList<>(pending.values());
+    due.removeIf(one -> one.due - now > 0);
+    due.forEach(one -> one.isInBatch = false);
     // Repetitions must not use up the rate limit before first attempts.
     due.sort(
-        Comparator.comparingInt((Map.Entry<String, Pending> one) -> one.getValue().attempts)
-            .thenComparingLong(one -> one.getValue().due - now));
+        Comparator.comparingInt((Pending one) -> one.attempts)
+            .thenComparingLong(one -> one.due - now));
     List<Request> requests = new ArrayList<>();
-    for (Map.Entry<String, Pending> one : due) {
-      Node node = members.node(one.getKey()).orElse(null);
-      if (node == null || !isNeeded(node, one.getValue())) {
-        pending.remove(one.getKey());
+    for (Pending one : due) {
+      Node node = members.node(one.node).orElse(null);
+      if (node == null || !isNeeded(node, one)) {
+        pending.remove(one.node);
       } else if (rate.waitAt(now) > 0) {
         break;
-      } else if (!one.getValue().isInBatch) {
+      } else if (!one.isInBatch) {
         rate.add(1, now);
-        requests.add(attempt(node, one.getValue(), now, isOverloaded));
+        requests.add(attempt(node, one, now, isOverloaded));
       }
     }
     return requests;
@@ -313,13 +312,12 @@ final class RecordRequests {
   @GuardedBy("this")
   private List<String> batch(long deadline) {
     Map<String, Pending> batch = new TreeMap<>();
-    for (Map.Entry<String, Pending> entry : pending.entrySet()) {
-      Pending one = entry.getValue();
+    for (Pending one : pending.values()) {
       if (one.attempts == 0
           && !one.isInBatch
           && one.batches < MAX_BATCHES
           && batch.size() < MAX_OTHERS) {
-        Node node = members.node(entry.getKey()).orElse(null);
+        Node node = members.node(one.node).orElse(null);
         if (node != null && records.lacksCopy(node) && !legacy.contains(node.name())) {
           batch.put(node.name(), one);
         }

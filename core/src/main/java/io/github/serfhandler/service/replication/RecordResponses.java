@@ -65,10 +65,6 @@ final class RecordResponses {
     asked.put(request.by(), request);
   }
 
-  synchronized boolean hasRequests() {
-    return !asked.isEmpty();
-  }
-
   /** Passes each request with its response to a sender, until the rate limit is reached. */
   void send(long now, BiConsumer<IncomingRequest, byte[]> sender) {
     NodeRecord last = null;

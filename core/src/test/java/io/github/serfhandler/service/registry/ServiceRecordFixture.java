@@ -10,6 +10,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.service.replication.SimpleSender;
 import io.github.serfhandler.testing.HeardReleases;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import java.util.Map;
  * Maintains the service record for a node's services, and exposes what other nodes would read from
  * it.
  */
-final class ServiceRecordFixture implements RecordExchange.Sender, AutoCloseable {
+final class ServiceRecordFixture implements SimpleSender, AutoCloseable {
   private static final Catalog CATALOG =
       Catalog.of(
           List.of(

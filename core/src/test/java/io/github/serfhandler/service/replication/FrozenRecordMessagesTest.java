@@ -120,7 +120,7 @@ class FrozenRecordMessagesTest {
 
   private RecordExchange exchange(String self, List<Member> members) {
     RecordExchange.Sender sender =
-        new RecordExchange.Sender() {
+        new SimpleSender() {
           @Override
           public void send(Collection<Member> members, byte[] message) {
             sent.add(read(message));

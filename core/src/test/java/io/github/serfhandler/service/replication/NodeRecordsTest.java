@@ -394,7 +394,7 @@ class NodeRecordsTest {
 
   private RecordExchange exchange(NodeRecords copies, RecordFiles files) {
     RecordExchange.Sender sender =
-        new RecordExchange.Sender() {
+        new SimpleSender() {
           @Override
           public void send(Collection<Member> members, byte[] message) {}
 

@@ -226,7 +226,7 @@ final class RecordCluster {
   }
 
   /** A simulated node with a Serf agent and, most of the time, a running serf-handler. */
-  final class Peer implements RecordExchange.Sender {
+  final class Peer implements SimpleSender {
     final int number;
     String name;
 
