@@ -136,7 +136,7 @@ final class AnnouncedTags implements RegistryWriter.Part {
     if (target.isWritten()) {
       registry.update(this::written);
     } else {
-      writer.failed();
+      writer.failedWrites.fire();
     }
   }
 
@@ -361,8 +361,7 @@ final class AnnouncedTags implements RegistryWriter.Part {
             && !service.isNode
             && Stream.concat(
                     takingPrecedence(service, rivals.computeIfAbsent(service.name(), this::rivals)),
-                    unmanaged.stream()
-                        .filter(one -> service.name().equals(one.product() + "/" + one.service())))
+                    unmanaged.stream().filter(one -> service.name().equals(one.path())))
                 .anyMatch(service::overlaps);
   }
 

@@ -51,7 +51,7 @@ final class CheckLoop {
     this.registrations = registrations;
     this.drains = drains;
     this.announcer = announcer;
-    this.requestPasses = services.newPassLimiter();
+    this.requestPasses = new PassLimiter(services::now);
   }
 
   /** Sets the task that wakes the monitor. Call it in a transaction. */

@@ -62,11 +62,7 @@ public final class CheckRequests {
   /** An instance, as a message names it. */
   private record Target(String service, String addr, long port) {
     static Target of(Instance instance) {
-      ServiceRegistration source = instance.source();
-      return new Target(
-          source.product() + "/" + source.service(),
-          Addresses.text(instance.addr()),
-          instance.port());
+      return new Target(instance.source().path(), Addresses.text(instance.addr()), instance.port());
     }
 
     static Target parse(JsonValue json) {

@@ -228,7 +228,7 @@ final class CheckScheduler {
   /** Requests a run of the checks of an instance; see {@link CheckTracker#request}. */
   void request(ServiceRegistration instance) {
     long now = nanoTime.getAsLong();
-    for (Registration one : services.index().named(instance.product() + "/" + instance.service())) {
+    for (Registration one : services.index().named(instance.path())) {
       if (one.overlaps(instance)) {
         one.checks.all().forEach(check -> check.request(now));
       }

@@ -9,8 +9,10 @@ import java.util.stream.Collectors;
 /**
  * The recent crashes of containers. A crashed container is deregistered, so no failing check shows
  * a {@link HealthGate} that a change has broken it. Immutable.
+ *
+ * @param last the last crash of each service, by a key that differs from those of failing checks
  */
-final class Crashes {
+record Crashes(Map<String, Crash> last) {
   static final Crashes NONE = new Crashes(Map.of());
 
   /** Longer than Docker's longest pause between restarts, so that a crash loop is always known. */
@@ -18,14 +20,7 @@ final class Crashes {
 
   private static final long KEPT_NANOS = Duration.ofHours(1).toNanos();
 
-  private record Crash(String service, long time, String reason) {}
-
-  /** The last crash of each service, by a key that differs from those of failing checks. */
-  private final Map<String, Crash> last;
-
-  private Crashes(Map<String, Crash> last) {
-    this.last = last;
-  }
+  record Crash(String service, long time, String reason) {}
 
   Crashes with(String service, String reason, long now) {
     Map<String, Crash> next = new HashMap<>(last);

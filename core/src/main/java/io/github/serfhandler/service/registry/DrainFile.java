@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -51,8 +52,6 @@ final class DrainFile {
   private final Path confDir;
   private final Path file;
   private final Path lock;
-  private final Path reasons;
-  private final Path owners;
   private FileFingerprint version = FileFingerprint.MISSING;
 
   /** Whether this process has ever seen the file. */
@@ -65,8 +64,6 @@ final class DrainFile {
     this.confDir = confDir;
     Path folder = confDir.resolve(StateFile.FOLDER);
     this.file = folder.resolve(NAME);
-    this.reasons = folder.resolve(REASONS);
-    this.owners = folder.resolve(OWNERS);
     this.lock = folder.resolve("drained.lock");
   }
 
@@ -95,16 +92,12 @@ final class DrainFile {
     Map<String, String> texts = read(REASONS).orElse(Map.of());
     Map<String, String> users = read(OWNERS).orElse(Map.of());
     Map<String, Drain> drains = new TreeMap<>();
-    times
-        .orElse(Map.of())
-        .forEach(
-            (entry, time) ->
-                drains.put(
-                    entry,
-                    new Drain(
-                        time(entry, time),
-                        texts.getOrDefault(entry, ""),
-                        Owner.parse(users.getOrDefault(entry, Owner.TRUSTED.text())))));
+    for (Map.Entry<String, String> one : times.orElse(Map.of()).entrySet()) {
+      String entry = one.getKey();
+      Owner owner = Owner.parse(users.getOrDefault(entry, Owner.TRUSTED.text()));
+      Instant since = time(entry, one.getValue());
+      drains.put(entry, new Drain(since, texts.getOrDefault(entry, ""), owner));
+    }
     return Optional.of(new DrainedServices(drains));
   }
 
@@ -144,23 +137,15 @@ final class DrainFile {
     }
   }
 
-  private void writeDetails(DrainedServices drains) {
+  /** Writes one detail of each drain to its own file, omitting the default value. */
+  private void writeDetail(
+      String name, DrainedServices drains, Function<Drain, String> detail, String defaultValue) {
     Map<String, String> texts = new TreeMap<>();
-    Map<String, String> users = new TreeMap<>();
-    drains
-        .drains()
-        .forEach(
-            (entry, drain) -> {
-              texts.put(entry, drain.reason());
-              users.put(entry, drain.owner().text());
-            });
-    texts.values().removeIf(String::isEmpty);
-    if (!texts.isEmpty() || reasons.toFile().exists()) {
-      var unused = write(reasons, texts);
-    }
-    users.values().removeIf(Owner.TRUSTED.text()::equals);
-    if (!users.isEmpty() || owners.toFile().exists()) {
-      var unused = write(owners, users);
+    drains.drains().forEach((entry, drain) -> texts.put(entry, detail.apply(drain)));
+    texts.values().removeIf(defaultValue::equals);
+    Path to = file.resolveSibling(name);
+    if (!texts.isEmpty() || to.toFile().exists()) {
+      var unused = write(to, texts);
     }
   }
 
@@ -187,7 +172,9 @@ final class DrainFile {
       Map<String, String> times = new TreeMap<>();
       next.drains().forEach((entry, drain) -> times.put(entry, drain.since().toString()));
       // A drain keeps its reason and owner until it has left the main file.
-      writeDetails(present.withChanges(DrainedServices.NONE, next));
+      DrainedServices both = present.withChanges(DrainedServices.NONE, next);
+      writeDetail(REASONS, both, Drain::reason, "");
+      writeDetail(OWNERS, both, drain -> drain.owner().text(), Owner.TRUSTED.text());
       if (write(file, times) == WriteResult.UNCHANGED) {
         // Touch the file to tell the daemon that a service was restarted or that a reason has
         // changed.

@@ -63,7 +63,7 @@ public final class Drainer {
    * The result completes within a moment even if the disk is stalled.
    */
   public CompletableFuture<@Nullable Void> loadChanges() {
-    return writer.isBusy()
+    return writer.background.isBusy()
         ? CompletableFuture.completedFuture(null)
         : writer
             .saving(drains::reload)

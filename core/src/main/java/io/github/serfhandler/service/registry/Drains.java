@@ -112,7 +112,9 @@ final class Drains {
 
   /** Returns the drain that applies to a service; empty if the service is not drained. */
   Optional<Drain> of(Registration service) {
-    Optional<Drain> own = ofId(service).or(() -> of(service.inCatalog(), service.owner()));
+    Optional<Drain> own =
+        ofId(service)
+            .or(() -> drained.of(service.inCatalog(), service.owner(), registrations.products()));
     return own.isPresent() || !service.isAnonymous()
         ? own
         : Optional.ofNullable(drained.drains().get(LocalServices.APPLICATIONS));
@@ -156,11 +158,7 @@ final class Drains {
 
   /** Returns the drain of a service that exists only in the Serf agent's tags. */
   Optional<Drain> of(ServiceRegistration service) {
-    return of(service, Owner.OPERATOR);
-  }
-
-  private Optional<Drain> of(ServiceRegistration service, Owner owner) {
-    return drained.of(service, owner, registrations.products());
+    return drained.of(service, Owner.OPERATOR, registrations.products());
   }
 
   /**
@@ -406,28 +404,23 @@ final class Drains {
   }
 
   private void requireMayChange(DrainedServices present, Predicate<String> filter, Owner by) {
-    present
-        .drains()
-        .forEach(
-            (entry, drain) -> {
-              // Older releases did not store the owner.
-              boolean isKnown = !drain.owner().equals(Owner.TRUSTED) || isOfContainer(entry);
-              if (filter.test(entry) && isKnown && !by.mayChange(drain.owner())) {
-                String name = named(entry).map(Registration::endpoint).orElse(entry);
-                throw new NotAllowedException(
-                    "another user has drained %s; as root, run: serf-handler undrain %s"
-                        .formatted(name, name.startsWith(LocalServices.ALL) ? "" : name)
-                        .strip());
-              }
-            });
+    for (Map.Entry<String, Drain> one : present.drains().entrySet()) {
+      String entry = one.getKey();
+      Owner owner = one.getValue().owner();
+      // Older releases did not store the owner.
+      boolean isKnown = !owner.equals(Owner.TRUSTED) || isOfContainer(entry);
+      if (filter.test(entry) && isKnown && !by.mayChange(owner)) {
+        String name = named(entry).map(Registration::endpoint).orElse(entry);
+        throw new NotAllowedException(
+            "another user has drained %s; as root, run: serf-handler undrain %s"
+                .formatted(name, name.startsWith(LocalServices.ALL) ? "" : name)
+                .strip());
+      }
+    }
   }
 
-  /** Lets a drain of exactly this port follow the service to its new port or address. */
-  void move(String before, Registration after) {
-    handOver(before, after.endpoint());
-  }
-
-  private void handOver(String endpoint, String entry) {
+  /** Lets a drain of exactly this port follow the service to its new port, address or ID. */
+  void handOver(String endpoint, String entry) {
     Drain drain = drained.drains().get(endpoint);
     if (drain == null || registrations.at(endpoint).isEmpty()) {
       move(endpoint, entry);

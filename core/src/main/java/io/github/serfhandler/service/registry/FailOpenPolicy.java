@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which unhealthy instances of this node are excluded from fail-open. Used under the lock
@@ -69,10 +70,8 @@ final class FailOpenPolicy {
   /** For each service in {@link #failedOpen}, since when another instance has been healthy. */
   private final Map<String, Long> recoveredAt = new HashMap<>();
 
-  /** When the next grace period ends; only valid if {@link #hasDeadline}. */
-  private long deadline;
-
-  private boolean hasDeadline;
+  /** When the next grace period ends; null if none is running. */
+  private @Nullable Long deadline;
 
   /** The name of this node, and the cluster as it sees it. */
   private record Cluster(String self, Catalog catalog) {
@@ -122,7 +121,7 @@ final class FailOpenPolicy {
     recoveredAt.keySet().retainAll(ids);
     // Set this before reading the cluster, because updateCluster() may run concurrently.
     isUndecided = failedAlone.size() < ids.size();
-    hasDeadline = false;
+    deadline = null;
     boolean isChanged = false;
     for (Map.Entry<Registration, Long> entry : failing.entrySet()) {
       Registration one = entry.getKey();
@@ -146,9 +145,8 @@ final class FailOpenPolicy {
         LOG.log(
             Level.DEBUG,
             one + " fails while another instance is healthy; it is excluded from fail-open");
-      } else if (!hasDeadline || end - deadline < 0) {
+      } else if (deadline == null || end - deadline < 0) {
         deadline = end;
-        hasDeadline = true;
       }
     }
     return isChanged;
@@ -156,7 +154,7 @@ final class FailOpenPolicy {
 
   /** Returns the nanoseconds until {@link #update} has to be called again. */
   long remaining(long now) {
-    return hasDeadline ? Math.max(0, deadline - now) : WorkerThread.NEVER;
+    return deadline == null ? WorkerThread.NEVER : Math.max(0, deadline - now);
   }
 
   /** Returns whether a service must not get traffic while it is out of rotation. */

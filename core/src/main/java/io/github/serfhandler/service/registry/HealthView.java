@@ -113,9 +113,7 @@ record HealthView(
       if (!one.down()
           && report.drains().of(one).isEmpty()
           && ManagedTags.entries(one).stream().noneMatch(managed::contains)) {
-        found
-            .computeIfAbsent(one.product() + "/" + one.service(), name -> new HashSet<>())
-            .add(one.toString());
+        found.computeIfAbsent(one.path(), name -> new HashSet<>()).add(one.toString());
       }
     }
     found.replaceAll((name, addresses) -> Set.copyOf(addresses));

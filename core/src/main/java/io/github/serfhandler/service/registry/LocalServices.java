@@ -190,7 +190,7 @@ public final class LocalServices {
    * the current state moves to the new one.
    */
   public void open(FileStore store, Path confDir) {
-    writer.exclusively(() -> load(store, confDir));
+    writer.background.exclusively(() -> load(store, confDir));
     writer.flush();
   }
 
@@ -233,7 +233,7 @@ public final class LocalServices {
 
   /** Returns the current warnings. The calling task runs again after a write has failed. */
   synchronized RegistryWarnings warnings() {
-    writer.trackFailures();
+    writer.failedWrites.track();
     return RegistryWarnings.of(announcer.report(), announcer.address);
   }
 
@@ -261,7 +261,7 @@ public final class LocalServices {
    * task of {@link Reactions}, it runs when one of the files changes or a write fails.
    */
   public void refresh() {
-    writer.trackFailures();
+    writer.failedWrites.track();
     Path confDir;
     AnnouncedTags announced;
     synchronized (this) {
@@ -310,7 +310,7 @@ public final class LocalServices {
    *     block
    */
   void startMonitoring(Runnable task, Runnable recordTask) {
-    writer.exclusively(
+    writer.background.exclusively(
         () -> {
           synchronized (this) {
             commit.recover();
@@ -333,7 +333,7 @@ public final class LocalServices {
 
   /** Saves the last changes, and ends {@link #saveInBackground}. */
   public void close() {
-    writer.close();
+    writer.background.close();
   }
 
   /** Ends {@link #startMonitoring}, and merges the journal, which an older release cannot read. */
@@ -661,7 +661,7 @@ public final class LocalServices {
       tags.finish(isConfirmed);
     }
     changes.fire();
-    if (!writer.isStarted()) {
+    if (!writer.background.isStarted()) {
       writer.flush();
     }
   }
@@ -680,7 +680,7 @@ public final class LocalServices {
     }
     try {
       // A command that sees the new tags must find the record that they name.
-      if (writer.awaitBriefly() && own != null) {
+      if (writer.background.awaitBriefly() && own != null) {
         own.flush();
       }
     } catch (InterruptedException e) {
@@ -736,11 +736,6 @@ public final class LocalServices {
     return Optional.ofNullable(registrations.find(id))
         .filter(one -> !one.service.isNode())
         .map(one -> announcer.report().state(registrations.effectiveFor(one)));
-  }
-
-  /** Returns a new limiter for work that visits all services after each change. */
-  PassLimiter newPassLimiter() {
-    return new PassLimiter(scheduler::nanoTime);
   }
 
   /** Returns the number of services. */

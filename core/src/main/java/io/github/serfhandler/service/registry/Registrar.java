@@ -102,7 +102,7 @@ public final class Registrar {
           "the checks of %s are ignored: it was registered without a token, and the Serf agent's configuration already announces it; remove it from the tag svc there, add it to services in the settings, or set api.token"
               .formatted(added));
     }
-    old.ifPresent(before -> drains.move(before.endpoint(), added));
+    old.ifPresent(before -> drains.handOver(before.endpoint(), added.endpoint()));
     replaced.forEach(before -> drains.rename(before, added));
     if (added.isContainer()) {
       drains.resume(added);
@@ -220,19 +220,15 @@ public final class Registrar {
     Optional<ServiceState> failed =
         by.equals(Owner.DOCKER) ? Optional.empty() : announcer.report().longestFailed(by);
     failed = failed.filter(one -> !ownerOf(one.service().id()).equals(Owner.DOCKER));
-    Optional<Registration> newest = registrations.newestOfHeaviestUser(by);
-    String reason;
     if (failed.isPresent()) {
-      reason =
-          "it has been unhealthy the longest, since "
-              + ServiceStatusFile.time(failed.get().since());
-    } else if (newest.isPresent()) {
-      reason = "its owner has registered the most services";
+      String since = ServiceStatusFile.time(failed.get().since());
+      evict(
+          failed.get().service().id(), added, "it has been unhealthy the longest, since " + since);
     } else {
-      return;
+      registrations
+          .newestOfHeaviestUser(by)
+          .ifPresent(one -> evict(one.id(), added, "its owner has registered the most services"));
     }
-    String id = failed.map(one -> one.service().id()).orElseGet(() -> newest.orElseThrow().id());
-    evict(id, added, reason);
   }
 
   /**
@@ -346,7 +342,7 @@ public final class Registrar {
                   ? "resolved the host name of %s".formatted(moved)
                   : "%s moved to %s, because its host name resolves to a new address"
                       .formatted(old, moved));
-          drains.move(old.endpoint(), moved);
+          drains.handOver(old.endpoint(), moved.endpoint());
           services.changed();
         });
   }

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -148,15 +149,10 @@ final class RegistrationFile {
     if (service.isNode()) {
       return entry.with("ID", JsonValue.of(LocalService.NODE));
     }
-    JsonObject.Builder meta = JsonObject.builder();
-    service
-        .meta()
-        .forEach(
-            (name, value) -> {
-              if (name.length() <= MAX_ENTRY && value.length() <= MAX_ENTRY) {
-                meta.put(name, value);
-              }
-            });
+    Map<String, String> meta = new TreeMap<>(service.meta());
+    meta.entrySet()
+        .removeIf(
+            pair -> pair.getKey().length() > MAX_ENTRY || pair.getValue().length() > MAX_ENTRY);
     JsonObject known =
         entry
             .with(
@@ -166,7 +162,7 @@ final class RegistrationFile {
                 JsonArray.ofTexts(
                     service.tags().stream().filter(tag -> tag.length() <= MAX_ENTRY).toList()))
             .with("Name", JsonValue.of(service.name()))
-            .with("Meta", meta.build())
+            .with("Meta", Json.toObject(meta, JsonValue::of))
             .with(CHECKS, Json.toArray(others, RegistrationFile::legacyCheck));
     return read(known).equals(one) ? known : known.with(ALL, all);
   }

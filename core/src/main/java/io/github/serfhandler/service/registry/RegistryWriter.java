@@ -42,45 +42,27 @@ final class RegistryWriter {
   /** The mutable fields are used only in its transactions. */
   private final LocalServices registry;
 
-  private final BackgroundWriter writer;
+  /** Runs the writes, one at a time. */
+  final BackgroundWriter background;
+
+  /** Fires after a failed write, which {@link LocalServices#refresh} then retries. */
+  final Trigger failedWrites = new Trigger();
+
   private final Set<Part> changed = new LinkedHashSet<>();
   private final List<Waiter> waiters = new ArrayList<>();
-  private final Trigger failedWrites = new Trigger();
 
   /** The parts that the change in {@link #saving} has touched so far; null outside that call. */
   private @Nullable Set<Part> touched;
 
   RegistryWriter(Scheduler scheduler, LocalServices registry) {
-    this.writer = new BackgroundWriter(scheduler.worker(Activity.SERVICES), this::write, LOG);
+    this.background = new BackgroundWriter(scheduler.worker(Activity.SERVICES), this::write, LOG);
     this.registry = registry;
   }
 
   /** Saves later changes in the background. Until then, only the methods that wait save them. */
   void start() {
-    writer.start();
-    writer.request();
-  }
-
-  void close() {
-    writer.close();
-  }
-
-  boolean isStarted() {
-    return writer.isStarted();
-  }
-
-  boolean isBusy() {
-    return writer.isBusy();
-  }
-
-  /** Makes the current task run again after a write has failed. */
-  void trackFailures() {
-    failedWrites.track();
-  }
-
-  /** Notes a failed write, which {@link LocalServices#refresh} then retries. */
-  void failed() {
-    failedWrites.fire();
+    background.start();
+    background.request();
   }
 
   /** Marks a part as changed. Call it in a transaction of the registry. */
@@ -88,8 +70,8 @@ final class RegistryWriter {
     if (touched != null) {
       touched.add(part);
     }
-    if (changed.add(part) && touched == null && writer.isStarted()) {
-      writer.request();
+    if (changed.add(part) && touched == null && background.isStarted()) {
+      background.request();
     }
   }
 
@@ -105,8 +87,8 @@ final class RegistryWriter {
     if (waiter.parts.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
-    if (!writer.isStarted()) {
-      writer.flush();
+    if (!background.isStarted()) {
+      background.flush();
     }
     return waiter.saved;
   }
@@ -117,8 +99,8 @@ final class RegistryWriter {
       change.run();
     } finally {
       touched = null;
-      if (!waiter.parts.isEmpty() && writer.isStarted()) {
-        writer.request();
+      if (!waiter.parts.isEmpty() && background.isStarted()) {
+        background.request();
       }
     }
     if (!waiter.parts.isEmpty()) {
@@ -129,21 +111,11 @@ final class RegistryWriter {
 
   /** Saves these parts and all changed ones on the calling thread. Failures are only logged. */
   void flush(Part... parts) {
-    writer.exclusively(
+    background.exclusively(
         () -> {
           registry.update(() -> changed.addAll(List.of(parts)));
           write();
         });
-  }
-
-  /** See {@link BackgroundWriter#awaitBriefly}. */
-  boolean awaitBriefly() throws InterruptedException {
-    return writer.awaitBriefly();
-  }
-
-  /** See {@link BackgroundWriter#exclusively}. */
-  void exclusively(Runnable task) {
-    writer.exclusively(task);
   }
 
   private void write() {
@@ -169,7 +141,7 @@ final class RegistryWriter {
           }
         });
     if (!failures.isEmpty()) {
-      failed();
+      failedWrites.fire();
     }
     for (Waiter waiter : waiting) {
       waiter.parts.stream()

@@ -186,7 +186,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
     this.names = new DefinitionResolver(services, InetAddress::getAllByName);
     this.begin = now;
-    this.plans = services.newPassLimiter();
+    this.plans = new PassLimiter(services::now);
     this.changes = RateLimiter.every(TAG_INTERVAL_NANOS, BURST, /* maxDebt= */ 0, now);
     this.nextUrgent = now;
     this.nextUnderOverload = now;

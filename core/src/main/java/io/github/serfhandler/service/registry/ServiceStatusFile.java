@@ -54,15 +54,9 @@ final class ServiceStatusFile {
     List<JsonObject> all = new ArrayList<>();
     for (ServiceState state : services.services()) {
       LocalService service = state.service();
+      String source = containers.contains(service.id()) ? "docker" : source(service, ofOthers);
       all.add(
-          JsonObject.builder()
-              .put("service", service.toString())
-              .put("id", service.id())
-              .put(
-                  "source",
-                  containers.contains(service.id()) ? "docker" : source(service, ofOthers))
-              .put("status", state.status().word())
-              .put("drained", state.drained())
+          entry(service.toString(), service.id(), source, state.status(), state.drained())
               .put("active_standby", service.isActiveStandby())
               .put("since", time(state.since()))
               .put("reason", unmasked ? state.unmaskedReason().text() : state.reason())
@@ -76,27 +70,32 @@ final class ServiceStatusFile {
     checks.stream()
         .filter(check -> LocalService.isNode(check.serviceId()))
         .forEach(check -> all.add(ofNode(check, unmasked)));
-    services
-        .drainedWithoutChecks()
-        .forEach(
-            (name, reason) ->
-                all.add(
-                    JsonObject.builder()
-                        .put("service", name)
-                        .put("id", name)
-                        .put("source", "tags")
-                        .put("status", HealthStatus.PASSING.word())
-                        .put("drained", true)
-                        .put("since", "")
-                        .put("reason", reason)
-                        .put("checks", JsonArray.EMPTY)
-                        .build()));
+    for (Map.Entry<String, String> drained : services.drainedWithoutChecks().entrySet()) {
+      String name = drained.getKey();
+      all.add(
+          entry(name, name, "tags", HealthStatus.PASSING, /* drained= */ true)
+              .put("since", "")
+              .put("reason", drained.getValue())
+              .put("checks", JsonArray.EMPTY)
+              .build());
+    }
     return JsonObject.builder()
         .put("pid", ProcessHandle.current().pid())
         .put(BOOT, BootId.current())
         .put(HOSTS, Json.toObject(DefinitionResolver.addresses(services), JsonValue::of))
         .put("problem", services.problem())
         .put("services", JsonArray.of(all));
+  }
+
+  /** Starts an entry in the list of services. */
+  private static JsonObject.Builder entry(
+      String service, String id, String source, HealthStatus status, boolean drained) {
+    return JsonObject.builder()
+        .put("service", service)
+        .put("id", id)
+        .put("source", source)
+        .put("status", status.word())
+        .put("drained", drained);
   }
 
   /** Returns the origin of a service: the settings, the Serf agent's tags or the API. */
@@ -109,12 +108,9 @@ final class ServiceStatusFile {
   /** Formats a node check as an entry in the list of services. */
   private static JsonObject ofNode(CheckState check, boolean unmasked) {
     boolean configured = check.serviceId().equals(LocalService.CONFIGURED_NODE);
-    return JsonObject.builder()
-        .put("service", "the node")
-        .put("id", configured ? LocalService.CONFIGURED_NODE : LocalService.NODE)
-        .put("source", configured ? "settings" : "api")
-        .put("status", check.status().word())
-        .put("drained", false)
+    String id = configured ? LocalService.CONFIGURED_NODE : LocalService.NODE;
+    String source = configured ? "settings" : "api";
+    return entry("the node", id, source, check.status(), /* drained= */ false)
         .put("since", time(check.since()))
         .put("reason", check.status() == HealthStatus.PASSING ? "" : output(check, unmasked))
         .put("checks", JsonArray.of(json(check, unmasked)))
