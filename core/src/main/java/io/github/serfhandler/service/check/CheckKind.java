@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public enum CheckKind {
   HTTP("URL", HttpCheck::of),
-  TCP("HOST:PORT", TcpCheck::of),
-  UDP("HOST:PORT", UdpCheck::of),
+  TCP("HOST:PORT", (target, options) -> new TcpCheck(HostPort.parse(target))),
+  UDP("HOST:PORT", (target, options) -> new UdpCheck(HostPort.parse(target))),
   GRPC("HOST:PORT[/SERVICE]", GrpcCheck::of),
   /** Runs a program: see {@link ProgramCheck}. */
   RUN,
@@ -36,7 +36,7 @@ public enum CheckKind {
 
   private final String form;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Always a reference to a static method.
+  @SuppressWarnings("ImmutableEnumChecker") // Always a stateless function.
   private final @Nullable BiFunction<String, CheckOptions, Probe> probes;
 
   CheckKind() {

@@ -107,12 +107,8 @@ public record CheckOptions(
 
   /** Returns the TLS settings for a connection to the endpoint. */
   CheckTls tlsAt(InetSocketAddress endpoint, String protocol) {
-    return new CheckTls(tlsServerName(endpoint), protocol, verifiesCertificate);
-  }
-
-  /** Returns the TLS server name: the configured name, or else the host of the endpoint. */
-  String tlsServerName(InetSocketAddress endpoint) {
-    return serverName.isEmpty() ? endpoint.getHostString() : serverName;
+    String server = serverName.isEmpty() ? endpoint.getHostString() : serverName;
+    return new CheckTls(server, protocol, verifiesCertificate);
   }
 
   CheckOptions asSeparate() {

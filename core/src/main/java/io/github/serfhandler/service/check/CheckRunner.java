@@ -118,7 +118,9 @@ public final class CheckRunner implements Closeable {
       };
 
   public CheckRunner() {
-    this(CheckRunner::addresses);
+    this(
+        CheckRunner::addresses,
+        OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILE_DESCRIPTOR_DIVISOR));
   }
 
   /**
@@ -127,10 +129,6 @@ public final class CheckRunner implements Closeable {
    * @param resolver returns the addresses of a host, or an empty list if the host is unknown; may
    *     block
    */
-  CheckRunner(Function<String, List<InetAddress>> resolver) {
-    this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILE_DESCRIPTOR_DIVISOR));
-  }
-
   CheckRunner(Function<String, List<InetAddress>> resolver, int connectionsPerUser) {
     this.resolver = resolver;
     this.connectionQuota = new UserQuota<>(connectionsPerUser);
@@ -491,7 +489,7 @@ public final class CheckRunner implements Closeable {
         return;
       }
       if (redirect.isEmpty()) {
-        end(verdict);
+        end(verdict, CheckResult.Cause.OTHER);
       } else {
         remainingNanos = deadline - System.nanoTime();
         probe = redirect.get();
@@ -520,11 +518,7 @@ public final class CheckRunner implements Closeable {
     }
 
     private void fail(String reason) {
-      end(new Verdict(HealthStatus.CRITICAL, reason));
-    }
-
-    private void end(Verdict verdict) {
-      end(verdict, CheckResult.Cause.OTHER);
+      end(new Verdict(HealthStatus.CRITICAL, reason), CheckResult.Cause.OTHER);
     }
 
     private void end(Verdict verdict, CheckResult.Cause cause) {

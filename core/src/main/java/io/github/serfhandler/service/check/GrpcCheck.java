@@ -8,6 +8,7 @@ import io.github.serfhandler.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +49,7 @@ record GrpcCheck(InetSocketAddress endpoint, String service, boolean tls) implem
    *
    * @throws IllegalArgumentException if it is invalid
    */
-  static GrpcCheck of(String target, boolean tls) {
+  static GrpcCheck of(String target, CheckOptions options) {
     int slash = target.indexOf('/');
     String service = slash < 0 ? "" : target.substring(slash + 1);
     if (service.length() > MAX_SERVICE || !SafeText.isSafe(service)) {
@@ -58,11 +59,7 @@ record GrpcCheck(InetSocketAddress endpoint, String service, boolean tls) implem
               + " printable characters");
     }
     return new GrpcCheck(
-        HostPort.parse(slash < 0 ? target : target.substring(0, slash)), service, tls);
-  }
-
-  static GrpcCheck of(String target, CheckOptions options) {
-    return of(target, options.tls());
+        HostPort.parse(slash < 0 ? target : target.substring(0, slash)), service, options.tls());
   }
 
   @Override
@@ -113,19 +110,10 @@ record GrpcCheck(InetSocketAddress endpoint, String service, boolean tls) implem
 
   private static void frame(
       ByteArrayOutputStream to, int type, int flags, int stream, byte[] payload) {
-    int length = payload.length;
-    to.writeBytes(
-        new byte[] {
-          (byte) (length >> (2 * Byte.SIZE)),
-          (byte) (length >> Byte.SIZE),
-          (byte) length,
-          (byte) type,
-          (byte) flags,
-          0,
-          0,
-          0,
-          (byte) stream
-        });
+    // A frame starts with a length of three bytes and a type of one byte.
+    int lengthAndType = (payload.length << Byte.SIZE) | type;
+    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+    to.writeBytes(header.putInt(lengthAndType).put((byte) flags).putInt(stream).array());
     to.writeBytes(payload);
   }
 
@@ -167,10 +155,7 @@ record GrpcCheck(InetSocketAddress endpoint, String service, boolean tls) implem
   static @Nullable Verdict result(byte[] answer, boolean isOver) {
     int start = 0;
     while (answer.length - start >= HEADER_BYTES) {
-      int length =
-          ((answer[start] & 0xff) << (2 * Byte.SIZE))
-              | ((answer[start + 1] & 0xff) << Byte.SIZE)
-              | (answer[start + 2] & 0xff);
+      int length = ByteBuffer.wrap(answer).getInt(start) >>> Byte.SIZE;
       int type = answer[start + 3];
       int flags = answer[start + 4];
       if (type == RESET || (type == HEADERS && (flags & END_STREAM) != 0)) {

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -110,7 +111,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
 
   @Override
   public Link open(CheckOptions options) throws IOException {
-    return new ProbeConnection(request(), isEncrypted() ? options.tlsAt(endpoint(), "") : null);
+    return new ProbeConnection(request(), isEncrypted(uri) ? options.tlsAt(endpoint(), "") : null);
   }
 
   @Override
@@ -127,13 +128,10 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
       json.put("Method", details.method());
     }
     if (!details.header().isEmpty()) {
-      JsonObject.Builder header = JsonObject.builder();
-      for (Map.Entry<String, List<String>> one : details.header().entrySet()) {
-        header.put(
-            one.getKey(),
-            JsonArray.ofTexts(hasSecrets ? one.getValue() : List.of(CheckSecrets.HIDDEN)));
-      }
-      json.put("Header", header.build());
+      JsonArray hidden = JsonArray.ofTexts(List.of(CheckSecrets.HIDDEN));
+      json.put(
+          "Header",
+          Json.toObject(details.header(), hasSecrets ? JsonArray::ofTexts : values -> hidden));
     }
     if (!details.followsRedirects()) {
       json.put("DisableRedirects", true);
@@ -184,10 +182,6 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
 
   private static boolean isEncrypted(URI uri) {
     return "https".equalsIgnoreCase(uri.getScheme());
-  }
-
-  boolean isEncrypted() {
-    return isEncrypted(uri);
   }
 
   @Override
@@ -260,7 +254,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     try {
       URI next = parse(uri.resolve(escaped(location)).toString());
       boolean isSameServer =
-          endpoint(next).equals(endpoint(uri)) && isEncrypted(next) == isEncrypted();
+          endpoint(next).equals(endpoint(uri)) && isEncrypted(next) == isEncrypted(uri);
       boolean isRepeated = answer.status() == 307 || answer.status() == 308;
       return Optional.of(
           new HttpCheck(

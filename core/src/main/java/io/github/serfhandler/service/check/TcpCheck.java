@@ -6,10 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The probe of a tcp check, which passes if the port accepts a connection. Immutable. */
 record TcpCheck(InetSocketAddress endpoint) implements Probe {
-  static TcpCheck of(String target, CheckOptions options) {
-    return new TcpCheck(HostPort.parse(target));
-  }
-
   @Override
   public Link open(CheckOptions options) throws IOException {
     return new ProbeConnection(new byte[0], /* tlsSettings= */ null);

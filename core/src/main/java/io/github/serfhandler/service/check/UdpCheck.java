@@ -16,10 +16,6 @@ import org.jspecify.annotations.Nullable;
  * as unreachable. Any response passes, and so does a timeout. Immutable.
  */
 record UdpCheck(InetSocketAddress endpoint) implements Probe {
-  static UdpCheck of(String target, CheckOptions options) {
-    return new UdpCheck(HostPort.parse(target));
-  }
-
   @Override
   public Link open(CheckOptions options) throws IOException {
     return new Datagram(DatagramChannel.open());

@@ -4,6 +4,7 @@ import io.github.serfhandler.client.SafeText;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -24,17 +25,6 @@ public final class GoDuration {
   /** Maximum length of the input, in characters. */
   private static final int MAX_LENGTH = 100;
 
-  private static final Map<String, BigDecimal> NANOS =
-      Map.of(
-          "ns", BigDecimal.ONE,
-          "us", new BigDecimal("1e3"),
-          "µs", new BigDecimal("1e3"), // U+00B5, micro
-          "μs", new BigDecimal("1e3"), // U+03BC, mu
-          "ms", new BigDecimal("1e6"),
-          "s", new BigDecimal("1e9"),
-          "m", new BigDecimal("60e9"),
-          "h", new BigDecimal("3600e9"));
-
   private GoDuration() {}
 
   /**
@@ -50,7 +40,8 @@ public final class GoDuration {
     Matcher part = PART.matcher(text);
     int end = 0;
     while (end < MAX_LENGTH && part.find() && part.start() == end) {
-      nanos = nanos.add(new BigDecimal(part.group(1)).multiply(NANOS.get(part.group(2))));
+      BigDecimal unit = BigDecimal.valueOf(unit(part.group(2)).toNanos(1));
+      nanos = nanos.add(new BigDecimal(part.group(1)).multiply(unit));
       end = part.end();
     }
     if (end < text.length()) {
@@ -58,6 +49,17 @@ public final class GoDuration {
           "invalid duration " + SafeText.quote(text) + "; use a value such as 10s or 1m30s");
     }
     return Duration.ofNanos(nanos.min(BigDecimal.valueOf(FOR_EVER.toNanos())).longValue());
+  }
+
+  private static TimeUnit unit(String symbol) {
+    return switch (symbol) {
+      case "h" -> TimeUnit.HOURS;
+      case "m" -> TimeUnit.MINUTES;
+      case "s" -> TimeUnit.SECONDS;
+      case "ms" -> TimeUnit.MILLISECONDS;
+      case "us", "µs", "μs" -> TimeUnit.MICROSECONDS; // U+00B5, micro, and U+03BC, mu
+      default -> TimeUnit.NANOSECONDS;
+    };
   }
 
   /** Formats a duration as Go does: {@code 1m0s}, {@code 1.5s}, {@code 500ms}. */

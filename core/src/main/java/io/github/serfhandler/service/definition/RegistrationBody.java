@@ -78,14 +78,11 @@ public final class RegistrationBody {
   RegistrationBody(JsonObject object, Source source) {
     this.original = object;
     this.source = source;
-    object
-        .members()
-        .forEach(
-            (name, value) -> {
-              if (!value.isNull()) {
-                members.put(normalized(name), value);
-              }
-            });
+    for (Map.Entry<String, JsonValue> field : object.members().entrySet()) {
+      if (!field.getValue().isNull()) {
+        members.put(normalized(field.getKey()), field.getValue());
+      }
+    }
     for (String name : PROGRAMS) {
       if (isSet(name) && !source.isDefinition()) {
         throw new IllegalArgumentException(
@@ -490,7 +487,7 @@ public final class RegistrationBody {
       unused.put("TLSSkipVerify", true);
     }
     return new CheckOptions(
-        notes(),
+        FreeText.truncate(text("Notes"), CheckSpec.MAX_TEXT),
         new CheckOptions.Request(
             method.isEmpty() ? "GET" : method, header, text("Body"), !isSet("DisableRedirects")),
         isSet("GRPCUseTLS"),
@@ -501,10 +498,6 @@ public final class RegistrationBody {
         unused.build(),
         verifies,
         /* hasExplicitFall= */ number("FailuresBeforeCritical") == CheckSpec.DEFAULT_FALL);
-  }
-
-  private String notes() {
-    return FreeText.truncate(text("Notes"), CheckSpec.MAX_TEXT);
   }
 
   /** Returns the status in the field {@code Status}. */

@@ -170,23 +170,20 @@ public final class ServiceDefinitions {
   /** Reports definitions that would otherwise be ignored as settings of Consul. */
   private void findMisplaced(ConsulFile file) {
     JsonObject root = file.content();
-    INNER_KEYS.stream()
-        .filter(key -> root.member(key).isPresent())
-        .findFirst()
-        .ifPresent(
-            key ->
-                problems.add(
-                    "%s%s is outside any definition; move it into \"service\" or \"check\""
-                        .formatted(place(file, root, key), key)));
-    root.members()
-        .forEach(
-            (key, value) -> {
-              String hint = NameSuggestions.hint(key, TOP_LEVEL_KEYS);
-              if (!hint.isEmpty() && !TOP_LEVEL_KEYS.contains(key) && Blocks.hasBlock(value)) {
-                problems.add(
-                    place(file, root, key) + SafeText.escape(key) + ": unknown key" + hint);
-              }
-            });
+    for (String key : INNER_KEYS) {
+      if (root.member(key).isPresent()) {
+        problems.add(
+            "%s%s is outside any definition; move it into \"service\" or \"check\""
+                .formatted(place(file, root, key), key));
+        break;
+      }
+    }
+    for (String key : root.members().keySet()) {
+      String hint = NameSuggestions.hint(key, TOP_LEVEL_KEYS);
+      if (!hint.isEmpty() && !TOP_LEVEL_KEYS.contains(key) && Blocks.hasBlock(root.required(key))) {
+        problems.add(place(file, root, key) + SafeText.escape(key) + ": unknown key" + hint);
+      }
+    }
   }
 
   private void addAll(ConsulFile file, String kind, Consumer<JsonObject> step) {
@@ -228,15 +225,9 @@ public final class ServiceDefinitions {
   }
 
   private static List<String> unknown(JsonObject definition, Set<String> keys) {
-    List<String> unknown = new ArrayList<>();
-    definition
-        .members()
-        .forEach(
-            (key, value) -> {
-              if (!value.isNull() && keys.stream().noneMatch(known -> isSame(known, key))) {
-                unknown.add(key);
-              }
-            });
+    List<String> unknown = new ArrayList<>(definition.members().keySet());
+    unknown.removeIf(key -> definition.required(key).isNull());
+    unknown.removeIf(key -> keys.stream().anyMatch(known -> isSame(known, key)));
     return unknown;
   }
 

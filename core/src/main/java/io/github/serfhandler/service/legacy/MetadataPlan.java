@@ -98,14 +98,12 @@ record MetadataPlan(
 
   /** Returns a copy that keeps only the overrides for the given endpoints. */
   MetadataPlan only(Set<String> endpoints) {
-    return new MetadataPlan(
-        shared,
-        own.map(
-            instances -> {
-              SortedMap<String, InstanceMetadata> kept = new TreeMap<>(instances);
-              kept.keySet().retainAll(endpoints);
-              return kept;
-            }));
+    if (own.isEmpty()) {
+      return this;
+    }
+    SortedMap<String, InstanceMetadata> kept = new TreeMap<>(own.get());
+    kept.keySet().retainAll(endpoints);
+    return new MetadataPlan(shared, Optional.of(kept));
   }
 
   private static MetadataPlan share(InstanceMetadata common) {

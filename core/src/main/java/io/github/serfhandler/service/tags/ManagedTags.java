@@ -71,9 +71,7 @@ public record ManagedTags(
 
   /** Returns a copy with one more entry of the tag {@code svc}. */
   public ManagedTags withService(String entry) {
-    Set<String> all = new HashSet<>(services);
-    all.add(entry);
-    return new ManagedTags(all, products, added, down, starting);
+    return new ManagedTags(union(services, Set.of(entry)), products, added, down, starting);
   }
 
   /** Returns a copy that also manages the entries of an earlier state. */

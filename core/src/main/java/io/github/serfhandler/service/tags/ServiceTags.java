@@ -90,7 +90,7 @@ public record ServiceTags(Map<String, String> all) {
    */
   public ServiceTags remove(String entry) {
     String wanted = normalized(entry);
-    return removeIf(SVC, part -> isOf(part, wanted));
+    return removeIf(SVC, part -> matches(part, wanted));
   }
 
   /**
@@ -109,7 +109,7 @@ public record ServiceTags(Map<String, String> all) {
   /** Returns the services that match an entry; an entry without a port matches all ports. */
   public List<ServiceRegistration> services(String entry) {
     String wanted = normalized(entry);
-    return node().services().stream().filter(one -> isOf(one.toString(), wanted)).toList();
+    return node().services().stream().filter(one -> matches(one.toString(), wanted)).toList();
   }
 
   /** Returns the normalized entries of the services that are not {@link #DOWN down}. */
@@ -165,10 +165,6 @@ public record ServiceTags(Map<String, String> all) {
   private static String normalized(String entry) {
     List<ServiceRegistration> services = read(Map.of(SVC, entry.strip())).services();
     return services.size() == 1 ? services.get(0).toString() : entry.strip();
-  }
-
-  private static boolean isOf(String service, String wanted) {
-    return service.equals(wanted) || withoutPort(service).equals(wanted);
   }
 
   /** Returns the product and the name of an entry: {@code shop/web}. */

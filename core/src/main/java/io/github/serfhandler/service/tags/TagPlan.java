@@ -67,10 +67,6 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
    * @param isTrusted whether the service comes from the settings or a trusted client
    */
   public record Candidate(LocalService service, State state, boolean isTrusted) {
-    boolean isOut() {
-      return state.isDown();
-    }
-
     /** Returns whether this service is evicted from the tags if the other one does not fit. */
     private boolean isEvictedBy(Candidate other) {
       return other.state == State.HEALTHY
@@ -115,7 +111,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
         // Several workers without a port can have the same name.
         wanted.merge(
             service.toString(),
-            one.isOut(),
+            one.state().isDown(),
             (first, second) -> service.port() == 0 ? first && second : first || second);
       }
     }

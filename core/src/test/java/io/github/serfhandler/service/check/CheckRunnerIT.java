@@ -37,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs checks against real servers and programs. */
 @Timeout(600)
 class CheckRunnerIT {
+  private static final int CONNECTIONS = 256;
+
   private CheckRunner runner = new CheckRunner();
   private @Nullable InetSocketAddress announced;
   private Owner owner = Owner.OPERATOR;
@@ -415,7 +417,8 @@ class CheckRunnerIT {
                 }
               }
               return List.of(InetAddress.getLoopbackAddress());
-            });
+            },
+            CONNECTIONS);
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
       String port = server.endpoint().substring(server.endpoint().indexOf(':'));
       Duration hour = Duration.ofHours(1);
@@ -478,7 +481,8 @@ class CheckRunnerIT {
             host ->
                 host.startsWith("slow") && isBack.join()
                     ? List.of()
-                    : List.of(InetAddress.getLoopbackAddress()));
+                    : List.of(InetAddress.getLoopbackAddress()),
+            CONNECTIONS);
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
       String port = server.endpoint().substring(server.endpoint().indexOf(':'));
       owner = new Owner(false, "alice");
@@ -504,7 +508,7 @@ class CheckRunnerIT {
   void aNameThatCannotBeResolvedAnyMoreKeepsItsLastAddresses() throws Exception {
     Map<String, List<InetAddress>> names = new ConcurrentHashMap<>();
     names.put("web", List.of(InetAddress.getLoopbackAddress()));
-    runner = new CheckRunner(host -> names.getOrDefault(host, List.of()));
+    runner = new CheckRunner(host -> names.getOrDefault(host, List.of()), CONNECTIONS);
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
       String target = "web" + server.endpoint().substring(server.endpoint().indexOf(':'));
       assertThat(run(CheckKind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.json.JsonObject;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
@@ -12,6 +13,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GrpcCheckTest {
+  private static final CheckOptions TLS =
+      new CheckOptions(
+          "",
+          CheckOptions.Request.GET,
+          /* tls= */ true,
+          "",
+          false,
+          0,
+          false,
+          JsonObject.EMPTY,
+          false,
+          false);
+
   /** An HTTP/2 SETTINGS frame and the HEADERS frame of a response, in hexadecimal. */
   private static final String HEAD = "000000 04 00 00000000  000001 01 04 00000001 88";
 
@@ -49,17 +63,18 @@ class GrpcCheckTest {
 
   @Test
   void namesTheService() {
-    String request = new String(GrpcCheck.of("[::1]:50/a.b.C", false).request(), ISO_8859_1);
+    String request =
+        new String(GrpcCheck.of("[::1]:50/a.b.C", CheckOptions.NONE).request(), ISO_8859_1);
     assertThat(request).startsWith("PRI * HTTP/2.0").contains("[::1]:50").endsWith("\n\5a.b.C");
     String longest = "x".repeat(255);
-    assertThat(new String(GrpcCheck.of("db:1/" + longest, true).request(), ISO_8859_1))
+    assertThat(new String(GrpcCheck.of("db:1/" + longest, TLS).request(), ISO_8859_1))
         .endsWith("\0\0\0\1\2\n\u00ff\1" + longest);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"db", "db/x", ":0", "db:1/a\nb", "http://db:1"})
   void rejectsOtherTargets(String target) {
-    assertThatThrownBy(() -> GrpcCheck.of(target, false))
+    assertThatThrownBy(() -> GrpcCheck.of(target, CheckOptions.NONE))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }
