@@ -55,6 +55,9 @@ public final class SerfKey {
    */
   private static final int MAX_CANDIDATES = 1000;
 
+  /** The lengths of AES keys, in bytes. */
+  private static final List<Integer> KEY_LENGTHS = List.of(16, 24, 32);
+
   /** Pings an agent. */
   @FunctionalInterface
   interface Ping {
@@ -177,7 +180,7 @@ public final class SerfKey {
   }
 
   private static Optional<byte[]> keyOf(byte[] response, List<byte[]> keys) {
-    return keys.stream().filter(key -> SerfMessage.isEncryptedWith(response, key)).findFirst();
+    return keys.stream().filter(key -> SerfMessage.decrypt(response, key).isPresent()).findFirst();
   }
 
   /** Replaces the known keys. None of them is used before {@link #primary} has confirmed it. */
@@ -205,26 +208,20 @@ public final class SerfKey {
         .toList();
   }
 
-  private static boolean isKey(String text) {
+  /** Returns whether a text is a gossip encryption key in Base64. */
+  public static boolean isKey(String text) {
     try {
-      byte[] unused = decoded(text);
-      return true;
+      return KEY_LENGTHS.contains(Base64.getDecoder().decode(text).length);
     } catch (IllegalArgumentException e) {
+      // Discard the exception, because its message would contain part of the key.
       return false;
     }
   }
 
   private static byte[] decoded(String text) {
-    byte[] key;
-    try {
-      key = Base64.getDecoder().decode(text);
-    } catch (IllegalArgumentException e) {
-      // Discard the exception, because its message would contain part of the key.
-      key = new byte[0];
-    }
-    if (key.length != 16 && key.length != 24 && key.length != 32) {
+    if (!isKey(text)) {
       throw new IllegalArgumentException("it has no valid key");
     }
-    return key;
+    return Base64.getDecoder().decode(text);
   }
 }

@@ -97,11 +97,7 @@ public final class SerfMessage {
 
   /** Encodes memberlist's TCP ping. The Serf agent encrypts its response with its primary key. */
   static byte[] ping(byte[] key) {
-    return framed(ping(), key);
-  }
-
-  private static byte[] ping() {
-    return start(PING, 1).string("SeqNo").unsigned(0).toByteArray();
+    return framed(start(PING, 1).string("SeqNo").unsigned(0).toByteArray(), key);
   }
 
   /**
@@ -134,11 +130,6 @@ public final class SerfMessage {
         .put(head)
         .put(encrypted(content, key, head))
         .array();
-  }
-
-  /** Returns whether the bytes that an agent sent over a connection are encrypted with a key. */
-  static boolean isEncryptedWith(byte[] stream, byte[] key) {
-    return decrypt(stream, key).isPresent();
   }
 
   /** Decrypts the bytes that an agent sent over a connection; empty if it used another key. */

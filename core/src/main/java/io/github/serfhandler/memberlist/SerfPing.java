@@ -13,12 +13,11 @@ public final class SerfPing {
 
   private SerfPing() {}
 
-  /** Returns whether the agent responds in time to a UDP packet that is encrypted with a key. */
-  public static boolean overUdp(InetSocketAddress agent, byte[] key, Duration timeout) {
-    return overUdp(agent, "", key, timeout);
-  }
-
-  /** Like the other method, but only an agent with this node name responds. */
+  /**
+   * Returns whether the agent responds in time to a UDP packet that is encrypted with a key.
+   *
+   * @param node the node name that the agent must have to respond; empty for any
+   */
   public static boolean overUdp(
       InetSocketAddress agent, String node, byte[] key, Duration timeout) {
     try (DatagramSocket socket = new DatagramSocket()) {

@@ -214,24 +214,14 @@ public final class IdentityGuard {
     identity = next;
     hasLostMembers.set(!next.hasJoined());
     file.write(next.json());
-    problems.set(
-        next
-            .original(self.name())
-            .map(
-                original ->
-                    conflict(self, original)
-                        .fix(
-                            "unless it replaces the other machine (see \"Clones\" in the manual), rename the one at %s; there, run: serf-handler join --name NAME"
-                                .formatted(host(self))))
-            .or(
-                () ->
-                    rival.map(
-                        other ->
-                            conflict(self, other)
-                                .fix(
-                                    "run on the newer of the two machines: serf-handler join --name NAME")))
-            .stream()
-            .toList());
+    Optional<InetSocketAddress> original = next.original(self.name());
+    String remedy =
+        original.isPresent()
+            ? "unless it replaces the other machine (see \"Clones\" in the manual), rename the one at %s; there, run: serf-handler join --name NAME"
+                .formatted(host(self))
+            : "run on the newer of the two machines: serf-handler join --name NAME";
+    Optional<InetSocketAddress> other = original.or(() -> rival);
+    problems.set(other.map(at -> List.of(conflict(self, at).fix(remedy))).orElse(List.of()));
   }
 
   private static Problem conflict(Member self, InetSocketAddress other) {

@@ -94,11 +94,7 @@ public final class JoinClient {
   private final Predicate<InetAddress> isOwn;
 
   public JoinClient(JoinToken token, Clock clock) {
-    this(token, clock, LOOKUP_TIMEOUT);
-  }
-
-  JoinClient(JoinToken token, Clock clock, Duration lookupTimeout) {
-    this(token, clock, lookupTimeout, JoinHost::resolve, JoinClient::isOwn);
+    this(token, clock, LOOKUP_TIMEOUT, JoinHost::resolve, JoinClient::isOwn);
   }
 
   JoinClient(
@@ -114,7 +110,7 @@ public final class JoinClient {
     this.isOwn = isOwn;
   }
 
-  private static boolean isOwn(InetAddress address) {
+  static boolean isOwn(InetAddress address) {
     try {
       return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
     } catch (SocketException e) {

@@ -3,6 +3,7 @@ package io.github.serfhandler.membership;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.config.sync.MessageCipher;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -36,8 +37,19 @@ import java.util.zip.CRC32;
  *
  * <p>Earlier releases must not join without enforcing a {@link SigningPolicy}. It therefore
  * precedes the members, after a zero byte that those releases reject as the number of members.
+ *
+ * @param clusterId the random number that identifies the cluster across key rotations
+ * @param key a secret, like the {@link #text}
+ * @param members the peer ports of the members to ask, the inviter first
  */
-public final class JoinToken {
+public record JoinToken(
+    long clusterId,
+    Instant expiry,
+    Payload key,
+    List<InetSocketAddress> members,
+    List<String> products,
+    List<JoinHost> hosts,
+    Optional<SigningPolicy> signing) {
   /** The start of every token, which includes the version of the format. */
   public static final String PREFIX = "shj1.";
 
@@ -56,29 +68,10 @@ public final class JoinToken {
   private static final Pattern TEXT =
       Pattern.compile(Pattern.quote(PREFIX) + "(?=([\\w\\s\\h-]{0,8192}))");
 
-  private final long clusterId;
-  private final Instant expiry;
-  private final byte[] key;
-  private final List<InetSocketAddress> members;
-  private final List<String> products;
-  private final List<JoinHost> hosts;
-  private final Optional<SigningPolicy> signing;
-
-  private JoinToken(
-      long clusterId,
-      Instant expiry,
-      byte[] key,
-      List<InetSocketAddress> members,
-      List<String> products,
-      List<JoinHost> hosts,
-      Optional<SigningPolicy> signing) {
-    this.clusterId = clusterId;
-    this.expiry = expiry;
-    this.key = key;
-    this.members = List.copyOf(members);
-    this.products = List.copyOf(products);
-    this.hosts = hosts.stream().limit(MAX_HOSTS).toList();
-    this.signing = signing;
+  public JoinToken {
+    members = List.copyOf(members);
+    products = List.copyOf(products);
+    hosts = hosts.stream().limit(MAX_HOSTS).toList();
   }
 
   /**
@@ -96,7 +89,7 @@ public final class JoinToken {
     return new JoinToken(
         clusterId,
         Instant.ofEpochSecond(expiry.getEpochSecond()),
-        key(keyring.primary(), header(clusterId, expiry)),
+        Payload.of(deriveKey(keyring.primary(), header(clusterId, expiry))),
         members.stream().limit(MAX_MEMBERS).toList(),
         products,
         List.of(),
@@ -152,7 +145,7 @@ public final class JoinToken {
   private static JoinToken read(DataInputStream in) throws IOException {
     long clusterId = in.readLong();
     Instant expiry = Instant.ofEpochSecond(in.readLong());
-    byte[] key = in.readNBytes(KEY_BYTES);
+    Payload key = Payload.of(in.readNBytes(KEY_BYTES));
     Optional<SigningPolicy> signing = Optional.empty();
     int memberCount = in.readUnsignedByte();
     if (memberCount == 0) {
@@ -181,7 +174,7 @@ public final class JoinToken {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.write(header());
-      out.write(key);
+      out.write(key.bytes());
       if (signing.isPresent()) {
         out.writeByte(0);
         out.writeUTF(signing.get().keysText());
@@ -214,36 +207,10 @@ public final class JoinToken {
     return (int) crc.getValue();
   }
 
-  /** Returns the random number that identifies the cluster across key rotations. */
-  public long clusterId() {
-    return clusterId;
-  }
-
-  public Instant expiry() {
-    return expiry;
-  }
-
-  /** Returns the peer ports of the members to ask, the inviter first. */
-  public List<InetSocketAddress> members() {
-    return members;
-  }
-
-  public List<String> products() {
-    return products;
-  }
-
-  public List<JoinHost> hosts() {
-    return hosts;
-  }
-
-  public Optional<SigningPolicy> signing() {
-    return signing;
-  }
-
   /** Returns whether this token was issued with one of the keys of a keyring. */
   public boolean isIssuedBy(Keyring keyring) {
     return keyring.decoded().stream()
-        .anyMatch(gossipKey -> MessageDigest.isEqual(key, key(gossipKey, header())));
+        .anyMatch(gossipKey -> MessageDigest.isEqual(key.bytes(), deriveKey(gossipKey, header())));
   }
 
   /** Returns the part of the token that is sent to a member unencrypted. */
@@ -265,16 +232,16 @@ public final class JoinToken {
 
   /** Returns the cipher for messages between the holder of this token and a member. */
   MessageCipher cipher() {
-    return MessageCipher.derivedFrom(List.of(key));
+    return MessageCipher.derivedFrom(List.of(key.bytes()));
   }
 
   /** Returns a member's cipher for the token that has this header. */
   static MessageCipher cipher(Keyring keyring, byte[] header) {
     return MessageCipher.derivedFrom(
-        keyring.decoded().stream().map(gossipKey -> key(gossipKey, header)).toList());
+        keyring.decoded().stream().map(gossipKey -> deriveKey(gossipKey, header)).toList());
   }
 
-  private static byte[] key(byte[] gossipKey, byte[] header) {
+  private static byte[] deriveKey(byte[] gossipKey, byte[] header) {
     byte[] message =
         ByteBuffer.allocate(KEY_LABEL.length + header.length).put(KEY_LABEL).put(header).array();
     return Arrays.copyOf(MessageCipher.mac(gossipKey, message), KEY_BYTES);

@@ -6,7 +6,6 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfKeyException;
 import io.github.serfhandler.cluster.ProgressWait;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -167,11 +166,7 @@ public final class KeyRotation {
     return new TreeMap<>(response.messages())
         .entrySet().stream()
             .limit(MAX_MESSAGES)
-            .map(KeyRotation::failure)
+            .map(message -> message.getKey() + " (" + message.getValue() + ")")
             .collect(Collectors.joining(", "));
-  }
-
-  private static String failure(Map.Entry<String, String> message) {
-    return message.getKey() + " (" + message.getValue() + ")";
   }
 }

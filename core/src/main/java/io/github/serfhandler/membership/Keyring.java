@@ -6,6 +6,7 @@ import io.github.serfhandler.config.sync.MessageCipher;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.memberlist.SerfKey;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -20,14 +21,13 @@ import java.util.List;
  */
 public record Keyring(List<String> keys) {
   private static final int KEY_BYTES = 32;
-  private static final List<Integer> AES_KEY_BYTES = List.of(16, 24, KEY_BYTES);
   private static final byte[] PEER_SECRET = "serf-handler peer secret 1".getBytes(UTF_8);
   private static final String INVALID = "it is not a JSON list of gossip encryption keys";
 
   /** Validates the keys, and throws an {@link IllegalArgumentException} that quotes none. */
   public Keyring {
     keys = List.copyOf(keys);
-    if (keys.isEmpty() || !keys.stream().allMatch(Keyring::isKey)) {
+    if (keys.isEmpty() || !keys.stream().allMatch(SerfKey::isKey)) {
       throw new IllegalArgumentException(INVALID);
     }
   }
@@ -52,14 +52,6 @@ public record Keyring(List<String> keys) {
       keys.clear(); // The exception is discarded, because its message may quote a key.
     }
     return new Keyring(keys);
-  }
-
-  private static boolean isKey(String text) {
-    try {
-      return AES_KEY_BYTES.contains(Base64.getDecoder().decode(text).length);
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
   }
 
   /** Returns the content of a keyring file. */

@@ -132,17 +132,15 @@ public record MembershipReport(
   /** Like {@link #absent(KnownNodes)}, but can include the ephemeral nodes. */
   public static Map<String, String> absent(KnownNodes known, boolean withEphemeral) {
     Map<String, String> absent = new TreeMap<>();
-    known
-        .nodes()
-        .forEach(
-            (name, one) -> {
-              // After an unnoticed restart of Serf, only the time shows that a node had failed.
-              if (one.status() == MemberStatus.FAILED
-                  || one.failedAt() > 0
-                  || (one.status() == MemberStatus.ALIVE && !one.isListed())) {
-                absent.put(name, one.address());
-              }
-            });
+    for (Map.Entry<String, KnownNodes.Known> node : known.nodes().entrySet()) {
+      KnownNodes.Known one = node.getValue();
+      // After an unnoticed restart of Serf, only the time shows that a node had failed.
+      if (one.status() == MemberStatus.FAILED
+          || one.failedAt() > 0
+          || (one.status() == MemberStatus.ALIVE && !one.isListed())) {
+        absent.put(node.getKey(), one.address());
+      }
+    }
     absent.keySet().removeIf(name -> !withEphemeral && known.isEphemeral(name));
     return absent;
   }

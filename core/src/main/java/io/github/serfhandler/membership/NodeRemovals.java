@@ -109,13 +109,10 @@ public final class NodeRemovals implements AutoCloseable {
   /** Receives any user event. Does not block. */
   public void received(UserEvent event) {
     if (event.name().equals(EVENT) && pending.size() < KnownNodes.MAX_NODES) {
-      new String(event.payload().bytes(), UTF_8)
-          .lines()
-          .forEach(
-              name -> {
-                pending.put(name, scheduler.nanoTime());
-                running.remove(name);
-              });
+      for (String name : new String(event.payload().bytes(), UTF_8).lines().toList()) {
+        pending.put(name, scheduler.nanoTime());
+        running.remove(name);
+      }
       worker.start(this::step, log);
       worker.signal();
     }

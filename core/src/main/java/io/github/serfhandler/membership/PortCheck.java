@@ -35,7 +35,7 @@ public final class PortCheck {
       tcp.put(peerPort + "/tcp", new InetSocketAddress(serf.getAddress(), peerPort));
     }
     TreeSet<String> blocked = new TreeSet<>(ConnectProbe.failures(tcp, TIMEOUT).keySet());
-    if (!SerfPing.overUdp(serf, keyring.primary(), TIMEOUT)) {
+    if (!SerfPing.overUdp(serf, /* node= */ "", keyring.primary(), TIMEOUT)) {
       blocked.add(serf.getPort() + "/udp");
     }
     return new ArrayList<>(blocked);

@@ -196,7 +196,13 @@ class FrozenJoinTest {
                     ? taken.response()
                     : handOver(request).without("namesake"));
     JoinToken twoMembers = tokenFor(List.of(released.address(), released.address()));
-    JoinClient client = new JoinClient(twoMembers, clockOf(free.request()), Duration.ofSeconds(30));
+    JoinClient client =
+        new JoinClient(
+            twoMembers,
+            clockOf(free.request()),
+            Duration.ofSeconds(30),
+            JoinHost::resolve,
+            JoinClient::isOwn);
     assertThat(client.requestKeys("third").namesake()).contains(gone);
     assertThat(withoutKeys(lastRequest)).isEqualTo(withoutKeys(free.request()));
   }

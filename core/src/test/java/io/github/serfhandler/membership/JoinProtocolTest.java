@@ -158,7 +158,11 @@ class JoinProtocolTest {
     Member failed = member("web9", MemberStatus.FAILED);
     absent = (name, members) -> members.isEmpty() ? Optional.of(failed) : Optional.empty();
     JoinToken token = token(server.address(), server.address());
-    assertThat(new JoinClient(token, clock, Duration.ofMinutes(5)).requestKeys("web9").namesake())
+    assertThat(
+            new JoinClient(
+                    token, clock, Duration.ofMinutes(5), JoinHost::resolve, JoinClient::isOwn)
+                .requestKeys("web9")
+                .namesake())
         .contains(failed);
   }
 
