@@ -1,8 +1,6 @@
 package io.github.serfhandler.catalog;
 
-import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.util.Addresses;
 
 /**
  * The properties of an instance's health checks that other nodes need, apart from its state.
@@ -46,15 +44,9 @@ public record CheckProfile(boolean isUdp, int detectionSeconds, boolean isStandb
 
   /** Reads the fields. Any member can send them, so invalid values are ignored. */
   static CheckProfile of(JsonObject content) {
-    int seconds =
-        content.member(DETECTION).orElse(null) instanceof JsonNumber number
-            ? Addresses.number(number.text())
-            : 0;
+    int seconds = InstanceMetadata.number(content, DETECTION, MAX_DETECTION_SECONDS, 0);
     CheckProfile profile =
-        new CheckProfile(
-            Listing.isSet(content, UDP),
-            seconds < 0 || seconds > MAX_DETECTION_SECONDS ? 0 : seconds,
-            Listing.isSet(content, STANDBY));
+        new CheckProfile(Listing.isSet(content, UDP), seconds, Listing.isSet(content, STANDBY));
     return profile.isEmpty() ? NONE : profile;
   }
 }

@@ -239,15 +239,8 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
 
   /** Returns the products that have an alive or a lost instance. */
   public Set<String> products() {
-    Set<String> products = new TreeSet<>();
-    alive
-        .products()
-        .forEach(
-            (product, services) -> {
-              if (!services.isEmpty()) {
-                products.add(product);
-              }
-            });
+    Set<String> products = new TreeSet<>(alive.products().keySet());
+    products.removeIf(product -> alive.services(product).isEmpty());
     for (Loss loss : losses) {
       products.add(loss.product());
     }

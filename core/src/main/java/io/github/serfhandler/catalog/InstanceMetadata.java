@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -210,7 +209,7 @@ public record InstanceMetadata(
         passing < 0
             ? Weights.NONE
             : new Weights(passing, number(weights, "warning", MAX_WEIGHT, 0)),
-        content.member("warning").equals(Optional.of(JsonValue.of(true))),
+        Listing.isSet(content, "warning"),
         Listing.of(content),
         CheckProfile.of(content));
   }
@@ -226,7 +225,7 @@ public record InstanceMetadata(
   }
 
   /** Returns the field's value if it is a number from 0 to {@code max}, otherwise {@code other}. */
-  private static int number(JsonObject content, String name, int max, int other) {
+  static int number(JsonObject content, String name, int max, int other) {
     if (content.member(name).orElse(null) instanceof JsonNumber number) {
       int value = Addresses.number(number.text());
       return value >= 0 && value <= max ? value : other;

@@ -435,8 +435,7 @@ public final class MassLossGuard {
     /** Returns whether a service is active/standby, and an instance of it is in rotation. */
     private boolean hasActiveInstance(Service one) {
       return current.instances(one.product(), one.service()).stream()
-          .anyMatch(
-              shown -> ServiceMetadata.isActiveStandby(shown.source().metadata().labels().meta()));
+          .anyMatch(ZonePreference::isActiveStandby);
     }
 
     /**

@@ -155,16 +155,13 @@ public record Snapshot(
     }
     SortedMap<String, SortedMap<String, List<Instance>>> products =
         View.mutableCopy(allZones.withDown().products());
-    products.forEach(
-        (product, services) ->
-            catalog
-                .instances(product)
-                .forEach(
-                    (service, instances) -> {
-                      if (subscription.sees(product, service)) {
-                        View.add(products, product, service, instances.failed());
-                      }
-                    }));
+    for (String product : products.keySet()) {
+      for (String service : catalog.services(product)) {
+        if (subscription.sees(product, service)) {
+          View.add(products, product, service, catalog.instances(product, service).failed());
+        }
+      }
+    }
     return new View(products, allZones.retained());
   }
 

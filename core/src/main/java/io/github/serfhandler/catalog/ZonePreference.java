@@ -34,7 +34,7 @@ public record ZonePreference(Set<String> services, int minimum) {
         && instances.stream().noneMatch(ZonePreference::isActiveStandby);
   }
 
-  private static boolean isActiveStandby(Instance instance) {
+  static boolean isActiveStandby(Instance instance) {
     return ServiceMetadata.isActiveStandby(instance.source().metadata().labels().meta());
   }
 }

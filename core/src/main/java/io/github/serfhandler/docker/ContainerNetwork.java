@@ -39,14 +39,12 @@ record ContainerNetwork(
 
   static ContainerNetwork parse(JsonValue container) {
     Map<ContainerPort, List<Endpoint>> published = new TreeMap<>();
-    Fields.map(container, "NetworkSettings", "Ports")
-        .forEach(
-            (text, json) -> {
-              List<Endpoint> bindings = bindings(json);
-              if (!bindings.isEmpty()) {
-                ContainerPort.parse(text).ifPresent(port -> published.put(port, bindings));
-              }
-            });
+    for (var port : Fields.map(container, "NetworkSettings", "Ports").entrySet()) {
+      List<Endpoint> bindings = bindings(port.getValue());
+      if (!bindings.isEmpty()) {
+        ContainerPort.parse(port.getKey()).ifPresent(one -> published.put(one, bindings));
+      }
+    }
     Map<String, InetAddress> addresses = new TreeMap<>();
     for (JsonValue network : Fields.map(container, "NetworkSettings", "Networks").values()) {
       String v4 = Fields.text(network, "IPAddress");

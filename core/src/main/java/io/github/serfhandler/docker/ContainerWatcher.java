@@ -40,8 +40,7 @@ import org.jspecify.annotations.Nullable;
  * which inspects the container. That thread also lists all containers after each connection and
  * periodically, so a missed event only causes a delay.
  */
-public final class ContainerWatcher
-    implements SnapshotListener, DockerEngine.EventListener, AutoCloseable {
+public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.docker");
   private static final Duration LIST_INTERVAL = Duration.ofSeconds(30);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -182,7 +181,7 @@ public final class ContainerWatcher
   private String stream() throws InterruptedException {
     try {
       engine.negotiate();
-      engine.stream(this);
+      engine.stream(this::received, this::missed);
       return "the event stream has ended";
     } catch (IOException e) {
       if (Thread.interrupted()) {
@@ -196,8 +195,7 @@ public final class ContainerWatcher
     return SafeText.escape(String.valueOf(failure.getMessage()));
   }
 
-  @Override
-  public synchronized void missed() {
+  private synchronized void missed() {
     if (!isConnected) {
       LOG.log(Level.INFO, "following the containers of Docker at " + socket);
     }
@@ -206,8 +204,7 @@ public final class ContainerWatcher
     streamFailure = "";
   }
 
-  @Override
-  public synchronized void received(ContainerEvent event) {
+  private synchronized void received(ContainerEvent event) {
     reconnection.reset();
     if (event.kind() == ContainerEvent.Kind.IRRELEVANT || unlabelled.contains(event.id())) {
       return;

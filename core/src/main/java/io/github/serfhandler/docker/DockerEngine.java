@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -48,14 +49,6 @@ final class DockerEngine {
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,254}");
   private static final String EVENTS =
       "/events?filters=" + URLEncoder.encode("{\"type\":[\"container\",\"network\"]}", UTF_8);
-
-  /** Receives the event stream. */
-  interface EventListener {
-    /** Called when events may have been missed: at the start, and after an unreadable event. */
-    void missed();
-
-    void received(ContainerEvent event);
-  }
 
   private final UnixDomainSocketAddress socket;
   private final Duration timeout;
@@ -165,8 +158,13 @@ final class DockerEngine {
     return line.size() > maxBytes ? Optional.empty() : Optional.of(line.toByteArray());
   }
 
-  /** Passes the events of containers to a listener until the stream fails or is interrupted. */
-  void stream(EventListener listener) throws IOException {
+  /**
+   * Passes the events of containers to a listener until the stream fails or is interrupted.
+   *
+   * @param missed runs when events may have been missed: at the start, and after an unreadable
+   *     event
+   */
+  void stream(Consumer<ContainerEvent> listener, Runnable missed) throws IOException {
     // Past events include a stop signal during a reload. Podman logs no stop signals.
     String since = isPodman ? "" : "&since=" + Instant.now().minusSeconds(60).getEpochSecond();
     try (SocketChannel channel = SocketChannel.open(socket)) {
@@ -175,11 +173,11 @@ final class DockerEngine {
       if (response.status() != OK) {
         throw new IOException("status " + response.status() + " for the event stream");
       }
-      listener.missed();
+      missed.run();
       while (true) {
         line(response.body(), MAX_OBJECT_BYTES)
             .flatMap(ContainerEvent::parse)
-            .ifPresentOrElse(listener::received, listener::missed);
+            .ifPresentOrElse(listener, missed);
       }
     }
   }
