@@ -17,7 +17,6 @@ import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.rollout.TrafficResponder;
 import io.github.serfhandler.schedule.Scheduler;
-import io.github.serfhandler.service.registry.CheckRequests;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.time.Clock;
 import java.util.Random;
@@ -77,9 +76,5 @@ record DaemonState(
         new TrafficResponder(scheduler, requests),
         new ConnectionMonitor(scheduler, Context.log(ManagedFiles.class)),
         Watchdog.ofThisProcess(scheduler));
-  }
-
-  CheckRequests checkRequests() {
-    return services.checkRequests();
   }
 }

@@ -18,7 +18,7 @@ record RequestModule(Context context) implements AgentModule {
     registry.metrics.add(monitor::collect);
     context.state().cluster().reach().watchRequests(monitor::impaired);
     context.state().problems().disprovedBy(monitor::disproves);
-    monitor.start(context.workload().files(), context.state().checkRequests()::request);
+    monitor.start(context.workload().files(), context.state().services().checkRequests()::request);
 
     ConnectionMonitor connections = context.state().connections();
     connections.start(context.workload().files());

@@ -2,7 +2,7 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -59,7 +59,7 @@ final class SourceModule implements AgentModule {
             members ->
                 SerfOnlyNodes.of(
                     members,
-                    ClusterReport.knownNodes(settings),
+                    new AgentClient(settings).knownNodes(),
                     context.scheduler().clock().millis()),
             update -> replica.store().offer(update)),
         new RolloutCoordinator.Options(

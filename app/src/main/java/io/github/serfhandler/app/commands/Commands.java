@@ -29,6 +29,7 @@ import io.github.serfhandler.app.commands.setup.RemoveCommand;
 import io.github.serfhandler.app.commands.setup.RotateKeysCommand;
 import io.github.serfhandler.app.etcd.EtcdChange;
 import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
 import java.io.InputStream;
@@ -175,8 +176,8 @@ public final class Commands implements CommandTable {
   private Optional<Command> all(String name) {
     return Optional.ofNullable(
         switch (name) {
-          case "init" -> InitCommand.command();
-          case "join" -> JoinCommand.command();
+          case "init" -> InitCommand.command(Machine.local());
+          case "join" -> JoinCommand.command(Machine.local());
           case "invite" -> InviteCommand.command();
           case "leave" -> LeaveCommand.command(this);
           case "remove" -> RemoveCommand.command();
@@ -205,7 +206,7 @@ public final class Commands implements CommandTable {
           case "watch store" -> WatchCommands.store();
           case "haproxy setup" -> HaproxySetupCommand.command();
           case "dns setup" -> DnsSetupCommand.command();
-          case "from-consul" -> FromConsulCommand.command();
+          case "from-consul" -> FromConsulCommand.command(System.getenv(), Machine.local());
           case "ui" -> DashboardCommand.command();
           case "doctor" -> DoctorCommand.command();
           case "__names" -> NamesCommand.command();

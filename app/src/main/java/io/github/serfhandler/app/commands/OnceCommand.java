@@ -8,7 +8,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.publish.ProductNodes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
@@ -60,7 +60,7 @@ final class OnceCommand {
   }
 
   private static int run(Invocation invocation) throws IOException, InterruptedException {
-    List<Key> names = RunCommand.names(invocation, "JOB");
+    List<Key> names = RunCommand.names(invocation, "JOB", Key::parse);
     if (names.size() > 1) {
       throw new UsageException("write one PRODUCT/JOB before --");
     }
@@ -163,7 +163,7 @@ final class OnceCommand {
   private static void requireNotPartitioned(
       Invocation invocation, Key job, String self, List<Member> members) {
     SortedSet<String> lost = new TreeSet<>(NaturalOrder.INSTANCE);
-    KnownNodes known = ClusterReport.knownNodes(invocation.settings());
+    KnownNodes known = new AgentClient(invocation.settings()).knownNodes();
     // Use the saved node list, because a restarted Serf agent knows no other members.
     if (known.self().equals(self) || members.size() == 1) {
       known

@@ -168,11 +168,7 @@ final class RunCommand {
    *
    * @param what the placeholder for the name in error messages
    */
-  static List<Key> names(Invocation invocation, String what) {
-    return names(invocation, what, Key::parse);
-  }
-
-  private static <T> List<T> names(Invocation invocation, String what, Function<String, T> parser) {
+  static <T> List<T> names(Invocation invocation, String what, Function<String, T> parser) {
     List<String> words = invocation.arguments().subList(0, invocation.arguments().indexOf("--"));
     if (words.size() == 2 && !String.join("", words).contains("/")) {
       words = List.of(String.join("/", words));

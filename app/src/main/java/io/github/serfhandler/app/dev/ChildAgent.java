@@ -127,11 +127,6 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
     return address(rpcAddr);
   }
 
-  /** Waits for the Serf agent to exit; returns false on timeout. */
-  boolean awaitExit(long millis) throws InterruptedException {
-    return process.waitFor(millis, TimeUnit.MILLISECONDS);
-  }
-
   /**
    * Returns whether the Serf agent is listening for RPC. Serf logs this line after it has opened
    * the port (startAgent in command.go, 0.8.2 to 0.10.2). A test connection would be less reliable,

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -228,7 +229,7 @@ public final class DevCluster implements AutoCloseable {
         throw new InterruptedException("stopped while starting the Serf agents");
       }
       boolean isLate = System.nanoTime() - deadline > 0;
-      boolean ended = agent.awaitExit(POLL_MILLIS);
+      boolean ended = agent.process().waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
       if (ended
           && !isLate
           && agent.lastLogLine().contains("already in use")

@@ -114,7 +114,7 @@ public record ClusterReport(
       UnaryOperator<SerfReader> pacing) {
     Clock clock = Clock.systemUTC();
     List<Problem> saved = isDaemonRunning ? agent.problems() : List.of();
-    KnownNodes before = knownNodes(settings);
+    KnownNodes before = new AgentClient(settings).knownNodes();
     try (SerfReader client = pacing.apply(RelayClient.reader(settings))) {
       String self = client.agentName();
       Catalog members = Factories.catalog(settings, client.members());
@@ -245,7 +245,7 @@ public record ClusterReport(
    */
   public static ConsumerReports uses(
       Settings settings, SerfReader client, Catalog members, Set<String> services) {
-    KnownNodes known = knownNodes(settings);
+    KnownNodes known = new AgentClient(settings).knownNodes();
     Set<String> nodes =
         members.nodes().stream()
             .filter(ClusterReport::isAlive)
@@ -272,12 +272,9 @@ public record ClusterReport(
     String self = client.agentName();
     Catalog members = Catalog.of(client.members());
     return ReasonQueries.ask(
-        client, nodes, SerfOnlyNodes.find(client, self, members, knownNodes(settings)));
-  }
-
-  /** Returns the node list that the local daemon has saved; empty if there is none. */
-  public static KnownNodes knownNodes(Settings settings) {
-    return new AgentClient(settings).knownNodes();
+        client,
+        nodes,
+        SerfOnlyNodes.find(client, self, members, new AgentClient(settings).knownNodes()));
   }
 
   /** Asynchronously queries the nodes for the reasons why instances are down. */

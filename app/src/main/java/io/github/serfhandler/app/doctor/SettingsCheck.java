@@ -6,6 +6,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.validation.ListenAddress;
 import io.github.serfhandler.app.settings.validation.SettingsReview;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfAuthException;
@@ -42,7 +43,7 @@ public final class SettingsCheck {
       Settings settings, List<FileSpec> files, ConfigStore configuration) {
     List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
     found.addAll(settings.misspeltVariables());
-    found.addAll(SettingsReview.unusableAddresses(settings));
+    found.addAll(ListenAddress.unusable(settings));
     found.addAll(unusableDirectory(settings));
     found.addAll(expiredCertificates(settings, Instant.now()));
     found.addAll(missingOwners(files));

@@ -4,7 +4,6 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.ProgressThrottle;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.control.AgentClient;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -437,7 +436,7 @@ public final class ProductNodes {
   /** Returns the nodes that are known to have run a daemon which responds to queries. */
   public Set<String> withDaemon() {
     Set<String> nodes = new HashSet<>(SerfOnlyNodes.tagged(catalog));
-    KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
+    KnownNodes saved = new AgentClient(invocation.settings()).knownNodes();
     alive().stream().filter(saved::hasHandler).forEach(nodes::add);
     if (isDaemonStopped()) {
       nodes.add(self());
@@ -557,7 +556,7 @@ public final class ProductNodes {
   /** Returns the nodes for which {@link #isSerfOnly} is true. */
   Set<String> serfOnly() {
     if (serfOnly == null) {
-      KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
+      KnownNodes saved = new AgentClient(invocation.settings()).knownNodes();
       serfOnly = new HashSet<>(SerfOnlyNodes.find(client, self(), catalog, saved));
       neverResponded.addAll(serfOnly);
       if (saved.self().equals(self())) {

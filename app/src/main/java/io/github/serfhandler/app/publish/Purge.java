@@ -5,7 +5,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.text.NodeReasons;
@@ -257,7 +257,8 @@ public final class Purge {
         results.putIfAbsent(node.name(), new Result(status, "Serf reports the node as " + status));
       }
     }
-    ClusterReport.knownNodes(invocation.settings())
+    new AgentClient(invocation.settings())
+        .knownNodes()
         .afterAbsence(cluster.self(), catalog, System.currentTimeMillis())
         .nodes()
         .forEach(

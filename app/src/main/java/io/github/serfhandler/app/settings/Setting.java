@@ -47,18 +47,6 @@ public record Setting<T>(
     return !variable.isEmpty() && !key.equals("config");
   }
 
-  /**
-   * Returns the help line: the summary, the default, and the environment variable if it is one that
-   * Serf also reads.
-   */
-  public String help() {
-    boolean hasDefault = takesValue() && defaultText != null && !defaultText.isEmpty();
-    String text = hasDefault ? summary + " (default " + defaultText + ")" : summary;
-    return variable.isEmpty() || variable.startsWith("SERF_HANDLER_")
-        ? text
-        : text + " [" + variable + "]";
-  }
-
   @Override
   public String toString() {
     return key;

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import io.github.serfhandler.app.reference.HelpText;
 import io.github.serfhandler.app.settings.Setting;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,7 +53,8 @@ public final class Completion {
       }
       suggestCommand(group, name.substring(blank + 1), command.summary());
       for (List<Setting<?>> flags : List.of(command.options(), command.settings())) {
-        flags.forEach(flag -> suggest(name, flag.flag(), flag.type().placeholder(), flag.help()));
+        flags.forEach(
+            flag -> suggest(name, flag.flag(), flag.type().placeholder(), HelpText.help(flag)));
       }
       if (command.options().contains(Rows.FORMAT)) {
         suggest(name, "--json", "", "short for --format=json");

@@ -16,7 +16,7 @@ import java.util.Map;
  * Generates the files that {@code --help} prints. The description, examples and details of a
  * command are maintained by hand in its file, and the rest is generated. Stateless.
  */
-final class HelpText {
+public final class HelpText {
   private static final Path FOLDER = Path.of("src/main/resources/io/github/serfhandler/app/help");
   private static final int MAX_WIDTH = 32;
 
@@ -208,7 +208,7 @@ final class HelpText {
 
   private static Map<String, String> rows(List<Setting<?>> flags) {
     Map<String, String> rows = new LinkedHashMap<>();
-    flags.forEach(flag -> rows.put(flag.usage(), flag.help()));
+    flags.forEach(flag -> rows.put(flag.usage(), help(flag)));
     return rows;
   }
 
@@ -226,5 +226,18 @@ final class HelpText {
           out.append("  ").append(name).append(gap).append(text).append('\n');
         });
     return out.toString();
+  }
+
+  /**
+   * Returns the help line of a flag: the summary, the default, and the environment variable if it
+   * is one that Serf also reads.
+   */
+  public static String help(Setting<?> flag) {
+    String usual = flag.defaultText();
+    boolean hasDefault = flag.takesValue() && usual != null && !usual.isEmpty();
+    String text = hasDefault ? flag.summary() + " (default " + usual + ")" : flag.summary();
+    return flag.variable().isEmpty() || flag.variable().startsWith("SERF_HANDLER_")
+        ? text
+        : text + " [" + flag.variable() + "]";
   }
 }

@@ -115,7 +115,7 @@ public final class PublishCommands {
 
   private static JsonObject read(String file, Invocation invocation) {
     String name = file.equals(STANDARD_INPUT) ? "standard input" : SafeText.escape(file);
-    byte[] bytes = bytes(file, invocation);
+    byte[] bytes = bytes(file, Update.MAX_FILE_BYTES, invocation);
     try {
       return InputFile.parse(file, bytes, note -> invocation.warn(name + ": " + note));
     } catch (RejectedException e) {
@@ -133,11 +133,6 @@ public final class PublishCommands {
           "the KEY argument is missing before the file; use: serf-handler config publish %s KEY %s"
               .formatted(product, key));
     }
-  }
-
-  /** Reads a file, or standard input for {@code -}. */
-  static byte[] bytes(String file, Invocation invocation) {
-    return bytes(file, Update.MAX_FILE_BYTES, invocation);
   }
 
   /** Reads at most {@code max + 1} bytes from a file, or from standard input for {@code -}. */

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.publish.ProductNodes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
@@ -148,7 +148,7 @@ final class ResignCommand {
   }
 
   private Map<String, InetSocketAddress> peerPorts(SerfClient client, ProductNodes cluster) {
-    KnownNodes known = ClusterReport.knownNodes(settings);
+    KnownNodes known = new AgentClient(settings).knownNodes();
     Set<String> down = new HashSet<>(known.nodes().keySet());
     down.removeIf(name -> known.failedFor(name, System.currentTimeMillis()).isZero());
     down.addAll(known.lost().keySet());

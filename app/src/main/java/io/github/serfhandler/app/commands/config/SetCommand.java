@@ -18,6 +18,7 @@ import io.github.serfhandler.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * {@code config set}: applies {@link FieldEdit}s to the newest content of a key, or to a new key,
@@ -101,8 +102,10 @@ final class SetCommand {
       throw new UsageException(
           "write the assignment as one argument: " + ShellWord.of(String.join("=", arguments)));
     }
+    Function<String, byte[]> files =
+        file -> PublishCommands.bytes(file, Update.MAX_FILE_BYTES, invocation);
     for (String argument : arguments) {
-      changes.add(FieldEdit.parse(argument, file -> PublishCommands.bytes(file, invocation)));
+      changes.add(FieldEdit.parse(argument, files));
     }
     invocation.given(REMOVE).orElse(List.of()).stream()
         .map(FieldEdit::ofRemoval)

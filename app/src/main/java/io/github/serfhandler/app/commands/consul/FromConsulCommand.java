@@ -53,11 +53,7 @@ public final class FromConsulCommand {
     this.machine = machine;
   }
 
-  public static Command command() {
-    return command(System.getenv(), Machine.local());
-  }
-
-  static Command command(Map<String, String> variables, Machine machine) {
+  public static Command command(Map<String, String> variables, Machine machine) {
     return new Command(
             "from-consul",
             "assesses a move from Consul, copies its services, and compares both",

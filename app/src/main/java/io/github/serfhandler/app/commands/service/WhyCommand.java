@@ -234,7 +234,7 @@ public final class WhyCommand {
       WhyInstance missing =
           new WhyMissing(
                   snapshot,
-                  ClusterReport.knownNodes(settings),
+                  new AgentClient(settings).knownNodes(),
                   DaemonlessNode.isRecognised(settings),
                   nodes -> ClusterReport.reasons(settings, client, nodes),
                   name -> LocalInstance.reason(agent, name))
@@ -290,7 +290,7 @@ public final class WhyCommand {
   private Knowledge knowledge(ServiceRegistration service, List<Announced> found)
       throws InterruptedException {
     List<Instance> instances = found.stream().map(one -> one.node.instance(one.service)).toList();
-    KnownNodes known = ClusterReport.knownNodes(settings);
+    KnownNodes known = new AgentClient(settings).knownNodes();
     Set<String> asked =
         found.stream()
             .filter(one -> one.node.status() == MemberStatus.ALIVE)

@@ -28,11 +28,7 @@ import java.util.Optional;
 public final class InitCommand {
   private InitCommand() {}
 
-  public static Command command() {
-    return command(Machine.local());
-  }
-
-  static Command command(Machine machine) {
+  public static Command command(Machine machine) {
     return new Command(
             "init",
             "creates a cluster with this machine as its first node",

@@ -45,11 +45,7 @@ public final class JoinCommand {
 
   private JoinCommand() {}
 
-  public static Command command() {
-    return command(Machine.local());
-  }
-
-  static Command command(Machine machine) {
+  public static Command command(Machine machine) {
     return new Command(
             "join", "adds this machine to a cluster", invocation -> run(invocation, machine))
         .arguments("[TOKEN|-|ADDRESS]")

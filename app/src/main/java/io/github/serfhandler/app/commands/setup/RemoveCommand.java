@@ -5,7 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.membership.MemberRemoval;
 import io.github.serfhandler.app.publish.LastCopies;
 import io.github.serfhandler.app.settings.Factories;
@@ -62,7 +62,7 @@ public final class RemoveCommand {
     this.invocation = invocation;
     this.client = client;
     this.members = client.members();
-    KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
+    KnownNodes saved = new AgentClient(invocation.settings()).knownNodes();
     Catalog catalog = Catalog.of(members);
     long now = System.currentTimeMillis();
     this.known = saved.next(client.stats().agentName(), catalog, /* mayHaveRestarted= */ true, now);

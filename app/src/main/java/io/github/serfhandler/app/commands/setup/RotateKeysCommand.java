@@ -5,7 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.ProgressThrottle;
-import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.membership.LockoutCheck;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.SerfClient;
@@ -41,7 +41,7 @@ public final class RotateKeysCommand {
       LockoutCheck check =
           new LockoutCheck(
               wait.reader(SerfReader.of(client)),
-              () -> ClusterReport.knownNodes(invocation.settings()),
+              () -> new AgentClient(invocation.settings()).knownNodes(),
               invocation::warn);
       new KeyRotation(
               client,

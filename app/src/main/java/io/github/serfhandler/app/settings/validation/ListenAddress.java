@@ -57,7 +57,7 @@ public final class ListenAddress {
   }
 
   /** Returns one line for each address that nothing can listen at as things are now. */
-  static List<String> unusable(Settings settings) {
+  public static List<String> unusable(Settings settings) {
     List<String> found = new ArrayList<>();
     for (Setting<InetSocketAddress> setting :
         ADDRESS_SETTINGS.subList(1, ADDRESS_SETTINGS.size())) {

@@ -49,11 +49,6 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
     return new SettingsReview(paths.faults(), failures, warnings);
   }
 
-  /** Returns one line for each address that nothing can listen at as things are now. */
-  public static List<String> unusableAddresses(Settings settings) {
-    return ListenAddress.unusable(settings);
-  }
-
   /**
    * Checks that no file would be lost.
    *
