@@ -1,5 +1,7 @@
 package io.github.serfhandler.app.cli;
 
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.rollout.Rollout.Wait;
 import java.time.Duration;
@@ -16,6 +18,17 @@ import org.jspecify.annotations.Nullable;
  * An unchanged state is repeated every 10 seconds.
  */
 public final class ProgressThrottle {
+  /** The option that limits the wait of {@code status}, {@code drain} and {@code undrain}. */
+  public static final Setting<Duration> TIMEOUT =
+      Setting.option(
+          "--timeout",
+          ValueTypes.duration("1s", "1h"),
+          null,
+          "maximum time for --wait (default: until 1m passes without progress)");
+
+  /** How long a wait may make no progress if {@link #TIMEOUT} is not given. */
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
+
   /** Makes a terminal erase the current line. */
   public static final String CLEAR_LINE = "\r\u001b[K";
 

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.diagnostics;
 
+import io.github.serfhandler.app.settings.Secret;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -39,13 +40,6 @@ public final class MachineProblems {
   private static final long MIN_MEBIBYTES = 16;
   private static final int MAX_SHOWN = 3;
 
-  private static final List<Setting<Path>> SECRETS =
-      List.of(
-          SettingsTable.RPC_AUTH_FILE,
-          SettingsTable.PEER_SECRET_FILE,
-          SettingsTable.API_TOKEN_FILE,
-          SettingsTable.ETCD_PASSWORD_FILE);
-
   private final Optional<Path> settingsFile;
 
   /** The settings file and the secret files, with the versions that this process has read. */
@@ -64,9 +58,9 @@ public final class MachineProblems {
 
     this.settingsFile = settings.get(SettingsTable.CONFIG).map(Path::toAbsolutePath);
     settingsFile.ifPresent(file -> read.put(file, settings.fileVersion()));
-    for (Setting<Path> secret : SECRETS) {
+    for (Map.Entry<Setting<Secret>, Setting<Path>> pair : SettingsTable.SECRET_FILES) {
       settings
-          .get(secret)
+          .get(pair.getValue())
           .map(Path::toAbsolutePath)
           .ifPresent(file -> read.put(file, SettingsLoader.fileVersion(file)));
     }

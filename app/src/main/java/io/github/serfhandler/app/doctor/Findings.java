@@ -13,7 +13,7 @@ public final class Findings {
   private final List<Check> list = new ArrayList<>();
   private final List<Problem> reported = new ArrayList<>();
 
-  /** The severity of a finding. */
+  /** The severity of a finding, or of a step of {@code why}, ordered from best to worst. */
   public enum Result {
     /** No action is needed. */
     OK,

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.doctor;
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
@@ -14,8 +15,7 @@ import io.github.serfhandler.app.settings.validation.UnknownVariables;
 import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.config.PublicKey;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -214,18 +214,15 @@ final class SettingsChecks {
   }
 
   private static void openRpc(Settings settings, Findings found) {
-    try {
-      if (!InetAddress.getByName(settings.value(SettingsTable.RPC_ADDR).getHostString())
-          .isLoopbackAddress()) {
-        found.warn(
-            "rpc address",
-            settings.text(SettingsTable.RPC_ADDR)
-                + " is not on the loopback interface; RPC is not encrypted"
-                + (settings.get(SettingsTable.RPC_AUTH).isEmpty() ? " and requires no key" : ""),
-            "bind the Serf agent's RPC to 127.0.0.1, or restrict access with a firewall and an RPC key");
-      }
-    } catch (UnknownHostException e) {
-      return; // The Serf agent check reports this error.
+    // The Serf agent check reports an unknown host.
+    InetSocketAddress rpc = LocalPorts.resolve(settings.value(SettingsTable.RPC_ADDR));
+    if (!rpc.isUnresolved() && !rpc.getAddress().isLoopbackAddress()) {
+      found.warn(
+          "rpc address",
+          settings.text(SettingsTable.RPC_ADDR)
+              + " is not on the loopback interface; RPC is not encrypted"
+              + (settings.get(SettingsTable.RPC_AUTH).isEmpty() ? " and requires no key" : ""),
+          "bind the Serf agent's RPC to 127.0.0.1, or restrict access with a firewall and an RPC key");
     }
   }
 }

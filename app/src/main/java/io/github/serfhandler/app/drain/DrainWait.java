@@ -60,7 +60,6 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 public final class DrainWait {
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
 
@@ -129,12 +128,12 @@ public final class DrainWait {
    */
   static Optional<Duration> limit(Optional<Duration> timeout, Map<String, String> environment) {
     return timeout.isEmpty() && UnitCommand.isInUnit(environment)
-        ? Optional.of(DEFAULT_TIMEOUT)
+        ? Optional.of(ProgressThrottle.DEFAULT_TIMEOUT)
         : timeout;
   }
 
   public boolean isOverdue() {
-    return wait.isOver(DEFAULT_TIMEOUT);
+    return wait.isOver(ProgressThrottle.DEFAULT_TIMEOUT);
   }
 
   /** Returns whether the Serf agent or the daemon has had enough time to start. */

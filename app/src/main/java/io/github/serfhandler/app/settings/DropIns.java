@@ -21,14 +21,6 @@ import java.util.Set;
 public final class DropIns {
   static final int MAX_FILES = 100;
 
-  /** Each secret, and the setting that names a file with it. */
-  private static final Map<Setting<?>, Setting<?>> SECRET_FILES =
-      Map.of(
-          SettingsTable.RPC_AUTH, SettingsTable.RPC_AUTH_FILE,
-          SettingsTable.PEER_SECRET, SettingsTable.PEER_SECRET_FILE,
-          SettingsTable.API_TOKEN, SettingsTable.API_TOKEN_FILE,
-          SettingsTable.ETCD_PASSWORD, SettingsTable.ETCD_PASSWORD_FILE);
-
   private DropIns() {}
 
   /** Returns the directory for the drop-ins of a settings file, whether or not it exists. */
@@ -91,7 +83,7 @@ public final class DropIns {
    * replaces a secret file and vice versa, and the entries of {@code files.render} are combined.
    */
   static void apply(Map<Setting<?>, Value> own, Map<Setting<?>, Value> values) {
-    for (Map.Entry<Setting<?>, Setting<?>> pair : SECRET_FILES.entrySet()) {
+    for (Map.Entry<Setting<Secret>, Setting<Path>> pair : SettingsTable.SECRET_FILES) {
       if (own.containsKey(pair.getKey()) || own.containsKey(pair.getValue())) {
         values.remove(pair.getKey());
         values.remove(pair.getValue());

@@ -28,11 +28,7 @@ public final class FilePermissions {
 
   /** Whether this process runs as root. */
   public static boolean isRoot() {
-    try {
-      return number(Path.of("/proc/self"), "uid") == 0;
-    } catch (IOException | UnsupportedOperationException e) {
-      return false;
-    }
+    return owner(Path.of("/proc/self")).orElse(-1) == 0;
   }
 
   /** Returns the user ID of a file's owner; empty if it is unknown. */
@@ -166,7 +162,8 @@ public final class FilePermissions {
     }
   }
 
-  private static int number(Path path, String attribute, LinkOption... options) throws IOException {
+  /** Returns a numeric Unix attribute of a file, such as {@code uid} or {@code mode}. */
+  public static int number(Path path, String attribute, LinkOption... options) throws IOException {
     return (int) Files.getAttribute(path, "unix:" + attribute, options);
   }
 }

@@ -360,10 +360,9 @@ public final class SettingsLoader {
   }
 
   private void checkCombinations() {
-    readSecretFile(SettingsTable.RPC_AUTH, SettingsTable.RPC_AUTH_FILE);
-    readSecretFile(SettingsTable.PEER_SECRET, SettingsTable.PEER_SECRET_FILE);
-    readSecretFile(SettingsTable.API_TOKEN, SettingsTable.API_TOKEN_FILE);
-    readSecretFile(SettingsTable.ETCD_PASSWORD, SettingsTable.ETCD_PASSWORD_FILE);
+    for (Map.Entry<Setting<Secret>, Setting<Path>> pair : SettingsTable.SECRET_FILES) {
+      readSecretFile(pair.getKey(), pair.getValue());
+    }
     splitEtcdUser();
     requireDistinctServices();
     readServicesDir();

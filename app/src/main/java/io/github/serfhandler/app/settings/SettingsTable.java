@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -380,6 +381,14 @@ public final class SettingsTable {
 
   /** All settings, in the order of the reference page. */
   public static final List<Setting<?>> ALL = List.copyOf(TABLE);
+
+  /** Each secret, with the setting that names a file from which the secret is read instead. */
+  public static final List<Map.Entry<Setting<Secret>, Setting<Path>>> SECRET_FILES =
+      List.of(
+          Map.entry(RPC_AUTH, RPC_AUTH_FILE),
+          Map.entry(PEER_SECRET, PEER_SECRET_FILE),
+          Map.entry(API_TOKEN, API_TOKEN_FILE),
+          Map.entry(ETCD_PASSWORD, ETCD_PASSWORD_FILE));
 
   private SettingsTable() {}
 

@@ -497,14 +497,7 @@ public final class ValueTypes {
   }
 
   private static <T> ValueType<List<T>> services(Function<String, T> parser) {
-    ValueType<T> service =
-        new ValueType<>("PRODUCT/SERVICE") {
-          @Override
-          public T parse(String text) {
-            return parser.apply(text);
-          }
-        };
-    return new ListType<>(service, "PRODUCT/SERVICE[,...]", ", \t");
+    return new ListType<>(converted("PRODUCT/SERVICE", parser), "PRODUCT/SERVICE[,...]", ", \t");
   }
 
   private static ServiceName serviceName(String text) {

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.settings.FilePermissions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ public record DockerSocket(String path, int groupId) {
             .map(Path::toString)
             .orElse(DEFAULT_PATH);
     Path file = machine.path(path);
-    if (!Files.exists(file) || (number(file, "mode") & TYPE) != SOCKET) {
+    if (!Files.exists(file) || (FilePermissions.number(file, "mode") & TYPE) != SOCKET) {
       throw new FailedException(
           "--docker: there is no socket at %s; install and start Docker, or set docker.socket in %s to the path of its socket"
               .formatted(path, NodeFiles.SETTINGS));
@@ -49,16 +50,12 @@ public record DockerSocket(String path, int groupId) {
           "--docker: the service cannot reach %s, because its unit has ProtectHome=yes; use a Docker daemon that runs as root, or omit --docker and grant the access in a drop-in of your own"
               .formatted(target));
     }
-    int groupId = number(file, "gid");
-    if (groupId == 0 || (number(file, "mode") & GROUP_WRITE) == 0) {
+    int groupId = FilePermissions.number(file, "gid");
+    if (groupId == 0 || (FilePermissions.number(file, "mode") & GROUP_WRITE) == 0) {
       throw new FailedException(
           "--docker: cannot give the service access to %s, because the socket is not writable by a group other than root; create the group with groupadd --system docker, and restart Docker"
               .formatted(path));
     }
     return new DockerSocket(path, groupId);
-  }
-
-  private static int number(Path file, String attribute) throws IOException {
-    return (int) Files.getAttribute(file, "unix:" + attribute);
   }
 }

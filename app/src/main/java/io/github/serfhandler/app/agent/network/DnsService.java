@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent.network;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -76,8 +77,7 @@ final class DnsService implements PortService {
   }
 
   private void start(Setting<InetSocketAddress> setting) throws IOException {
-    InetSocketAddress listen = settings.value(setting);
-    InetSocketAddress address = new InetSocketAddress(listen.getHostString(), listen.getPort());
+    InetSocketAddress address = LocalPorts.resolve(settings.value(setting));
     if (address.isUnresolved()) {
       throw new IOException("unknown host; check " + setting);
     }

@@ -19,7 +19,6 @@ import io.github.serfhandler.app.doctor.SerfStartCheck;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
-import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
@@ -51,14 +50,6 @@ public final class ClusterStatusCommand {
   private static final Setting<Boolean> WAIT =
       Setting.ofSwitch("--wait", "wait until the cluster has had no problems for 5 s");
 
-  private static final Setting<Duration> TIMEOUT =
-      Setting.option(
-          "--timeout",
-          ValueTypes.duration("1s", "1h"),
-          null,
-          "maximum time for --wait (default: until 1m passes without progress)");
-
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration WATCH_INTERVAL = Duration.ofSeconds(5);
 
   private static final Duration WAIT_POLL_INTERVAL = Duration.ofSeconds(1);
@@ -92,7 +83,7 @@ public final class ClusterStatusCommand {
     this.progress =
         invocation.value(WATCH)
             ? new ProgressWait(Optional.empty(), line -> {})
-            : ProgressThrottle.start(invocation, invocation.given(TIMEOUT));
+            : ProgressThrottle.start(invocation, invocation.given(ProgressThrottle.TIMEOUT));
   }
 
   public static Command command() {
@@ -100,7 +91,7 @@ public final class ClusterStatusCommand {
             "status",
             "shows the problems in the cluster, with causes and remedies",
             invocation -> new ClusterStatusCommand(invocation).run())
-        .options(WATCH, WAIT, TIMEOUT, Rows.FORMAT)
+        .options(WATCH, WAIT, ProgressThrottle.TIMEOUT, Rows.FORMAT)
         .settings("rpc conf_dir")
         .ifSettingsAreWrong(WrongSettings.REPORT);
   }
@@ -154,7 +145,8 @@ public final class ClusterStatusCommand {
       if (report.nodes() > 0) { // Otherwise the Serf agent is unavailable.
         progress.done(report.nodes() - open);
       }
-      if (wait.isOver(report, System.nanoTime()) || progress.isOver(DEFAULT_TIMEOUT)) {
+      if (wait.isOver(report, System.nanoTime())
+          || progress.isOver(ProgressThrottle.DEFAULT_TIMEOUT)) {
         return HealthyWait.result(report);
       }
       if (open > 0) {

@@ -45,10 +45,6 @@ public final class ConfigCommands {
 
   /** Returns the name, or throws a {@link UsageException} if it is not legal. */
   public static String legal(String what, String name) {
-    try {
-      return NameRules.requireLegal(what, name);
-    } catch (IllegalArgumentException e) {
-      throw new UsageException(String.valueOf(e.getMessage()));
-    }
+    return UsageException.parse("", () -> NameRules.requireLegal(what, name));
   }
 }

@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.ProgressThrottle;
 import io.github.serfhandler.app.cli.UnitCommand;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.drain.DrainWait;
@@ -75,12 +76,6 @@ import java.util.function.Function;
 public final class DrainCommands {
   private static final Setting<Boolean> WAIT =
       Setting.ofSwitch("--wait", "wait until all nodes have applied the change");
-  private static final Setting<Duration> TIMEOUT =
-      Setting.option(
-          "--timeout",
-          ValueTypes.duration("1s", "1h"),
-          null,
-          "maximum time for --wait (default: until 1m passes without progress)");
 
   private static final Setting<String> REASON =
       Setting.option(
@@ -110,19 +105,20 @@ public final class DrainCommands {
     this.inUse = inUse;
     this.confDir = invocation.settings().value(SettingsTable.CONF_DIR);
     this.agent = new AgentClient(invocation.settings());
-    this.wait = new DrainWait(invocation, client, agent, inUse, invocation.given(TIMEOUT));
+    this.wait =
+        new DrainWait(invocation, client, agent, inUse, invocation.given(ProgressThrottle.TIMEOUT));
     this.isWaiting = invocation.value(WAIT) && !(inUse && UnitCommand.isStartedBySystemd());
   }
 
   public static Command drain() {
     return command("drain", "takes services of this node out of rotation", /* inUse= */ false)
-        .options(REASON, WAIT, TIMEOUT);
+        .options(REASON, WAIT, ProgressThrottle.TIMEOUT);
   }
 
   public static Command undrain() {
     return command(
             "undrain", "puts drained services of this node back into rotation", /* inUse= */ true)
-        .options(WAIT, TIMEOUT);
+        .options(WAIT, ProgressThrottle.TIMEOUT);
   }
 
   private static Command command(String name, String summary, boolean inUse) {

@@ -13,6 +13,7 @@ import io.github.serfhandler.app.control.LocalInstance;
 import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
+import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
@@ -140,13 +141,16 @@ public final class WhyCommand {
       if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
         command.printProblems(service, command.nodeName);
       }
-      int status = command.print(service, instances);
+      command.print(service, instances);
       if (!invocation.value(Rows.FORMAT)) {
         new HistoryCommand(invocation)
             .printLast(
                 named.isEmpty() ? service : Listing.nameOf(service), command.nodeName.orElse(""));
       }
-      return status;
+      boolean isUsed =
+          instances.stream().allMatch(WhyInstance::isUsable)
+              && instances.stream().anyMatch(WhyInstance::isUsed);
+      return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
     }
   }
 
@@ -215,7 +219,6 @@ public final class WhyCommand {
   }
 
   private List<WhyInstance> explain(String service, String id) throws InterruptedException {
-    Optional<String> node = nodeName;
     ServiceRegistration wanted = UsageException.parse("", () -> ServiceTags.parse(service));
     Predicate<Node> counts = RotationCount.counted(snapshot.catalog());
     List<Announced> found = new ArrayList<>();
@@ -224,7 +227,7 @@ public final class WhyCommand {
         if (other.product().equals(wanted.product())
             && other.service().equals(wanted.service())
             && (id.isEmpty() || !ids(one, other, id).isEmpty())
-            && (node.isPresent() ? node.get().equals(one.name()) : counts.test(one))
+            && (nodeName.isPresent() ? nodeName.get().equals(one.name()) : counts.test(one))
             && (wanted.port() == 0 || wanted.port() == other.port())) {
           found.add(new Announced(one, other));
         }
@@ -238,7 +241,7 @@ public final class WhyCommand {
                   DaemonlessNode.isRecognised(settings),
                   nodes -> ClusterReport.reasons(settings, client, nodes),
                   name -> LocalInstance.reason(agent, name))
-              .explain(wanted, node);
+              .explain(wanted, nodeName);
       return List.of(WhyMissing.withContainers(missing, wanted.service(), problems()));
     }
     boolean hasContainer =
@@ -365,7 +368,7 @@ public final class WhyCommand {
                     .filter(node -> node.allowsTcpProbe(one.source()))
                     .isPresent())
         .limit(MAX_CONNECTIONS)
-        .forEach(one -> endpoints.put(one, new InetSocketAddress(one.addr(), one.port())));
+        .forEach(one -> endpoints.put(one, one.endpoint()));
     return ConnectProbe.failures(endpoints, CONNECT_TIMEOUT);
   }
 
@@ -404,10 +407,7 @@ public final class WhyCommand {
     }
   }
 
-  private int print(String service, List<WhyInstance> instances) {
-    boolean isUsed =
-        instances.stream().allMatch(WhyInstance::isUsable)
-            && instances.stream().anyMatch(WhyInstance::isUsed);
+  private void print(String service, List<WhyInstance> instances) {
     if (invocation.value(Rows.FORMAT)) {
       Rows rows = new Rows("instance", "used", "answer", "remedy", "steps", "names");
       for (WhyInstance one : instances) {
@@ -425,11 +425,11 @@ public final class WhyCommand {
             names);
       }
       rows.print(invocation);
-      return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
+      return;
     }
     if (instances.size() == 1) {
       explain(instances.get(0).title(), instances);
-      return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
+      return;
     }
     int used = (int) instances.stream().filter(WhyInstance::isInRotation).count();
     long partly = used - instances.stream().filter(WhyInstance::isUsed).count();
@@ -443,18 +443,16 @@ public final class WhyCommand {
     byFault.forEach(
         (faults, same) -> {
           String names = NodeReasons.names(same.stream().map(WhyInstance::title).toList());
+          invocation.print("");
           if (faults.isEmpty()) {
-            invocation.print("");
             invocation.print("in rotation: " + names);
             same.get(0).steps().stream()
                 .filter(step -> step.subject().equals(WhySelection.ZONE))
                 .forEach(step -> invocation.print("  ok    " + step.text()));
           } else {
-            invocation.print("");
             explain(names, same);
           }
         });
-    return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
   }
 
   /** Prints the verdict, the steps and the remedy for instances that have the same faults. */
@@ -463,7 +461,7 @@ public final class WhyCommand {
     invocation.print(one.answer(names + (same.size() == 1 ? " is" : " are")));
     List<String> outputs = new ArrayList<>();
     for (Step step : one.steps()) {
-      if (step.isOutput() && step.result() == WhyInstance.Result.OK) {
+      if (step.isOutput() && step.result() == Result.OK) {
         outputs.add(step.subject());
       } else if (same.size() == 1 || one.faults().contains(step)) {
         invocation.print("  %-4s  %s".formatted(step.result().word(), step.text()));

@@ -74,13 +74,13 @@ record WhyFile(
       String problem,
       Consumer<String> warnings)
       throws InterruptedException {
-    String name = String.valueOf(spec.isPlain() ? spec.path().getFileName() : spec.path());
+    boolean isNamed = !spec.isPlain();
+    String name = String.valueOf(isNamed ? spec.path() : spec.path().getFileName());
     try {
       byte[] with = render(spec, with(snapshot, service, instances), store);
       byte[] without = render(spec, with(snapshot, service, List.of()), store);
       if (Arrays.equals(with, without)) {
-        return new WhyFile(
-            name, !spec.isPlain(), false, true, Set.of(), true, "", Optional.empty());
+        return new WhyFile(name, isNamed, false, true, Set.of(), true, "", Optional.empty());
       }
       FilePreview preview = FilePreview.of(spec, snapshot, store);
       Set<Instance> wanted =
@@ -89,8 +89,9 @@ record WhyFile(
       boolean isCurrent = preview.hasSameContent() || spec.renderer().wantsDistances();
       Set<String> endpoints = isCurrent ? Set.of() : endpoints(preview.before());
       Set<Instance> found = new HashSet<>(instances);
-      found.removeIf(one -> !endpoints.contains(endpoint(one)));
-      boolean hasEndpoints = isCurrent || endpoints(with).contains(endpoint(instances.get(0)));
+      found.removeIf(one -> !endpoints.contains(Addresses.text(one.endpoint())));
+      boolean hasEndpoints =
+          isCurrent || endpoints(with).contains(Addresses.text(instances.get(0).endpoint()));
       Optional<Map<Instance, Problem>> unused = Optional.empty();
       String reason = problem;
       if (spec.live().isPresent()) {
@@ -109,7 +110,7 @@ record WhyFile(
       }
       return new WhyFile(
           name,
-          !spec.isPlain(),
+          isNamed,
           true,
           isCurrent,
           isCurrent ? wanted : found,
@@ -122,7 +123,7 @@ record WhyFile(
       }
       return new WhyFile(
           name,
-          !spec.isPlain(),
+          isNamed,
           true,
           false,
           Set.of(),
@@ -194,10 +195,5 @@ record WhyFile(
       }
     }
     return endpoints;
-  }
-
-  private static String endpoint(Instance instance) {
-    String literal = Addresses.text(instance.addr());
-    return (literal.indexOf(':') < 0 ? literal : "[" + literal + "]") + ":" + instance.port();
   }
 }

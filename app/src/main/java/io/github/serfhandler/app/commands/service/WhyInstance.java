@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.service;
 
+import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
@@ -21,7 +22,6 @@ import io.github.serfhandler.util.Names;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -43,20 +43,6 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
   private static final String HAPROXY = "HAProxy";
   private static final String START_REMEDY = "start the daemon: systemctl start serf-handler";
   private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
-
-  /** The result of a step, ordered from best to worst. */
-  enum Result {
-    OK,
-    /** The step does not apply to the instance. */
-    SKIP,
-    /** The instance is in rotation, but something is wrong. */
-    WARN,
-    FAIL;
-
-    String word() {
-      return name().toLowerCase(Locale.ROOT);
-    }
-  }
 
   /**
    * A step on the way. Immutable.

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.commands.service;
 
-import io.github.serfhandler.app.commands.service.WhyInstance.Result;
+import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;

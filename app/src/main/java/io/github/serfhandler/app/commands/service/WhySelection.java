@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.commands.service;
 
-import io.github.serfhandler.app.commands.service.WhyInstance.Result;
 import io.github.serfhandler.app.commands.service.WhyInstance.Step;
+import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Rotation;
 import io.github.serfhandler.catalog.Snapshot;

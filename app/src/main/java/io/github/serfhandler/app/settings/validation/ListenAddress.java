@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.settings.validation;
 
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -75,8 +76,8 @@ public final class ListenAddress {
   }
 
   private static boolean isSame(InetSocketAddress one, InetSocketAddress other) {
-    InetAddress host = resolved(one);
-    InetAddress otherHost = resolved(other);
+    InetAddress host = LocalPorts.resolve(one).getAddress();
+    InetAddress otherHost = LocalPorts.resolve(other).getAddress();
     return one.getPort() == other.getPort()
         && host != null
         && otherHost != null
@@ -96,16 +97,12 @@ public final class ListenAddress {
     }
   }
 
-  private static InetAddress resolved(InetSocketAddress address) {
-    return new InetSocketAddress(address.getHostString(), 0).getAddress();
-  }
-
   /**
    * Returns why an address cannot be bound, with the remedy; empty if it can be, or is merely in
    * use.
    */
   public static Optional<String> problem(Setting<?> setting, InetSocketAddress listen) {
-    InetAddress host = resolved(listen);
+    InetAddress host = LocalPorts.resolve(listen).getAddress();
     if (host == null) {
       return Optional.of("unknown host; use an address of this machine, such as 127.0.0.1");
     }

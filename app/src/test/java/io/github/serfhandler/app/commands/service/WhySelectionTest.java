@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
@@ -36,7 +37,7 @@ class WhySelectionTest {
     "shop/web, b1, OK,   zone a has no healthy instance",
     "'',       c1, FAIL, cannot connect to it",
   })
-  void explainsTheChoice(String down, String name, WhyInstance.Result result, String finding) {
+  void explainsTheChoice(String down, String name, Result result, String finding) {
     Catalog catalog =
         Catalog.of(
             List.of(
