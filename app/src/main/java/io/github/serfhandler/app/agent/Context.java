@@ -2,7 +2,6 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -49,7 +48,7 @@ record Context(
   }
 
   Path confDir() {
-    return settings.value(SettingsTable.CONF_DIR);
+    return settings.confDir();
   }
 
   StateFile stateFile(String name) {

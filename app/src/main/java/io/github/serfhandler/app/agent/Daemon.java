@@ -142,7 +142,7 @@ public final class Daemon {
           registry.report(
               "memory", Duration.ZERO, () -> OutOfMemory.isRecent(exitedAt) ? memory : List.of());
           // The main loop examines the lock after each step.
-          Path lockFile = AgentClient.lockFile(latest.value(SettingsTable.CONF_DIR));
+          Path lockFile = AgentClient.lockFile(latest.confDir());
           registry.onDisk.add("lock", Registry.SPACING, () -> FileEvents.track(lockFile));
         };
     Thread.setDefaultUncaughtExceptionHandler(
@@ -154,7 +154,7 @@ public final class Daemon {
 
   /** Returns the file that tells the next process when this one exited for lack of memory. */
   private static StateFile memoryFile(Settings settings) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     return new StateFile(Factories.store(warning -> {}), confDir, "out-of-memory.json", LOG);
   }
 
@@ -305,7 +305,7 @@ public final class Daemon {
     }
     // Needed only if the Serf agent hangs; otherwise the current step ends by itself.
     stop.whenOverdue(connection::close);
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     AgentLock old = lock;
     if (old == null || !old.isOf(confDir)) {
       lock = AgentLock.acquire(confDir, LOG::log, stop::requested);
@@ -349,9 +349,7 @@ public final class Daemon {
       // Recreate the lock file, because other commands use it to find this process.
       if (lock != null && lock.isLost()) {
         unlock();
-        lock =
-            AgentLock.acquire(
-                plan.settings().value(SettingsTable.CONF_DIR), LOG::log, stop::requested);
+        lock = AgentLock.acquire(plan.settings().confDir(), LOG::log, stop::requested);
         // Restart the work, because unchanged files are rewritten only at startup.
         if (!finishing) {
           next =
@@ -442,10 +440,7 @@ public final class Daemon {
         lock.sync();
       }
       Settings settings = plan.settings().reload();
-      if (!settings
-          .value(SettingsTable.CONF_DIR)
-          .toAbsolutePath()
-          .equals(plan.settings().value(SettingsTable.CONF_DIR).toAbsolutePath())) {
+      if (!settings.confDir().toAbsolutePath().equals(plan.settings().confDir().toAbsolutePath())) {
         SettingsCheck.requireWritable(settings);
       }
       if (plan.work().mode() == Mode.AGENT) {

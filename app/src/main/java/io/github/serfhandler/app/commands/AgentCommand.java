@@ -160,7 +160,7 @@ final class AgentCommand {
     if (!DevSettings.isThrowaway(settings, invocation.value(EMPTY))) {
       DevSettings.requireOwnDirectory(settings);
       if (!invocation.value(ONCE)) { // Fail early if another daemon uses the directory.
-        Path confDir = settings.value(SettingsTable.CONF_DIR);
+        Path confDir = settings.confDir();
         AgentLock.acquire(confDir, (level, text) -> {}, stop::requested).close();
       }
     }

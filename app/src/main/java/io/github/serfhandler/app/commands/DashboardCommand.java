@@ -26,8 +26,7 @@ final class DashboardCommand {
     }
     Settings settings = invocation.settings();
     OptionalInt stranger =
-        PortOwner.foreignUser(
-            settings.value(SettingsTable.API_LISTEN), settings.value(SettingsTable.CONF_DIR));
+        PortOwner.foreignUser(settings.value(SettingsTable.API_LISTEN), settings.confDir());
     if (stranger.isPresent()) {
       throw new FailedException(
           "a process of user %d, not serf-handler, is listening at %s; do not enter the token there; see: serf-handler doctor"

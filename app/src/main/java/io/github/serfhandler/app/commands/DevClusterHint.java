@@ -8,7 +8,6 @@ import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.files.StateFile;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +56,7 @@ final class DevClusterHint implements BiConsumer<Command, Invocation> {
 
   private static boolean findsNoNode(Command command, Settings settings) {
     Origin.Source directory = settings.origin(SettingsTable.CONF_DIR).source();
-    boolean isMissing = Files.notExists(settings.value(SettingsTable.CONF_DIR));
+    boolean isMissing = Files.notExists(settings.confDir());
     if (isMissing && directory == Origin.Source.ENVIRONMENT) {
       return true; // The terminal may still have the variables of a cluster that has stopped.
     } else if (command.settings().contains(SettingsTable.RPC_ADDR)) {
@@ -69,7 +68,6 @@ final class DevClusterHint implements BiConsumer<Command, Invocation> {
     // A directory that the settings name may belong to a node without a daemon.
     return directory == Origin.Source.DEFAULT
         ? !new AgentClient(settings).isRunning()
-        : directory != Origin.Source.FLAG
-            && Files.notExists(settings.value(SettingsTable.CONF_DIR).resolve(StateFile.FOLDER));
+        : directory != Origin.Source.FLAG && Files.notExists(settings.stateDir());
   }
 }

@@ -108,7 +108,7 @@ final class DevSettings {
    * directory is checked too, because a real node takes each of its subdirectories for a product.
    */
   static void requireOwnDirectory(Settings settings) {
-    Path own = settings.value(SettingsTable.CONF_DIR).toAbsolutePath().normalize();
+    Path own = settings.confDir().toAbsolutePath().normalize();
     for (Path directory : List.of(own, Objects.requireNonNullElse(own.getParent(), own))) {
       String owner =
           new AgentClient(settings.with(SettingsTable.CONF_DIR, directory, "--dev"))

@@ -30,7 +30,6 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.config.publish.ConfigMessage;
-import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.exec.OutputTail;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -92,7 +91,7 @@ final class EventCommand implements Command.Work {
       recordLoss(settings);
       throw new SettingsException(settings.problems());
     }
-    Path folder = settings.value(SettingsTable.CONF_DIR).resolve(Discovery.OWN_FOLDER);
+    Path folder = settings.stateDir();
     EventLog file = new EventLog(folder);
     StderrLoggerFinder.setLevel(settings.value(SettingsTable.LOG_LEVEL));
     StderrLoggerFinder.redirect(file);

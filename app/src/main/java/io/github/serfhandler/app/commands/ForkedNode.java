@@ -20,7 +20,6 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.PassResult;
-import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.handler.Self;
@@ -110,7 +109,7 @@ final class ForkedNode implements LocalNode {
 
   @Override
   public Path confDir() {
-    return settings.value(SettingsTable.CONF_DIR);
+    return settings.confDir();
   }
 
   @Override
@@ -136,7 +135,7 @@ final class ForkedNode implements LocalNode {
   void erasePendingValues() throws InterruptedException {
     try {
       // This check keeps nodes without configuration from loading the classes of the store.
-      if (Files.exists(confDir().resolve(StateFile.FOLDER).resolve("config"))) {
+      if (Files.exists(settings.stateDir().resolve("config"))) {
         replica()
             .purges()
             .sweep(settings.value(SettingsTable.CONFIG_HISTORY) < ConfigStore.DEFAULT_HISTORY);
@@ -158,7 +157,7 @@ final class ForkedNode implements LocalNode {
     Replica known = replica;
     if (known == null) {
       boolean hasAgent = new AgentClient(settings).isRunning();
-      Path commands = confDir().resolve(StateFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
+      Path commands = settings.stateDir().resolve(ChangeCommands.STATUS_FILE);
       ShownConfiguration files = new ShownConfiguration(hasAgent);
       known =
           Factories.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));

@@ -7,7 +7,6 @@ import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
@@ -86,7 +85,7 @@ final class RunCommand {
 
   private static int run(Invocation invocation) throws IOException, InterruptedException {
     Supervisor.Options options = options(invocation);
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    Path confDir = invocation.settings().confDir();
     return withChild(
         invocation,
         child -> {

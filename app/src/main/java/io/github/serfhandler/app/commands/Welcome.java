@@ -43,7 +43,7 @@ final class Welcome {
     String before = "Files: ";
     if (settings.value(SettingsTable.FILES_RENDER).isEmpty()
         && settings.value(SettingsTable.FILES_DEFAULTS)) {
-      lines.add(before + SafeText.escape(absolute(settings.value(SettingsTable.CONF_DIR))) + "/");
+      lines.add(before + SafeText.escape(absolute(settings.confDir())) + "/");
     } else {
       for (FileSpec file : FileSetting.specs(settings)) {
         lines.add(before + SafeText.escape(absolute(file.path())));
@@ -90,8 +90,7 @@ final class Welcome {
     List<String> commands = new ArrayList<>(environment(settings, /* forAnyDirectory= */ false));
     commands.add("serf members");
     if (settings.value(SettingsTable.FILES_DEFAULTS)) {
-      commands.add(
-          "cat " + ShellWord.of(settings.value(SettingsTable.CONF_DIR) + "/services.json"));
+      commands.add("cat " + ShellWord.of(settings.confDir() + "/services.json"));
     }
     commands.add(program + " services");
     String api =
@@ -145,13 +144,11 @@ final class Welcome {
       values.put(SettingsTable.CONFIG.variable(), "/dev/null");
     }
     if (settings.isFlag(SettingsTable.CONF_DIR)) {
-      values.put(
-          SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
+      values.put(SettingsTable.CONF_DIR.variable(), absolute(settings.confDir()));
     }
     values.put(SettingsTable.API_LISTEN.variable(), settings.text(SettingsTable.API_LISTEN));
     if (forAnyDirectory) {
-      values.put(
-          SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
+      values.put(SettingsTable.CONF_DIR.variable(), absolute(settings.confDir()));
     }
     // Unset the installed service's variables, which would select its key and its directory.
     StringBuilder unset = new StringBuilder();

@@ -69,7 +69,7 @@ public final class AgentClient {
   AgentClient(Settings settings, Duration timeout) {
     this.timeout = timeout;
     this.settings = settings;
-    this.confDir = settings.value(SettingsTable.CONF_DIR);
+    this.confDir = settings.confDir();
   }
 
   /** Returns whether a daemon is running with this directory; true if this user cannot tell. */
@@ -183,7 +183,7 @@ public final class AgentClient {
 
   /** Returns the path of a status file, for a message. */
   public Path file(String name) {
-    return confDir.resolve(StateFile.FOLDER).resolve(name);
+    return settings.stateDir().resolve(name);
   }
 
   private Optional<JsonValue> read(String name) {
@@ -270,7 +270,6 @@ public final class AgentClient {
    */
   boolean isOwnedByDaemon(Path socket) throws IOException {
     Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);
-    return owner.equals(0)
-        || owner.equals(Files.getAttribute(confDir.resolve(StateFile.FOLDER), "unix:uid"));
+    return owner.equals(0) || owner.equals(Files.getAttribute(settings.stateDir(), "unix:uid"));
   }
 }

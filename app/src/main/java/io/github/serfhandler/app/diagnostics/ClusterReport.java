@@ -195,8 +195,7 @@ public record ClusterReport(
     if (members.failed() == 0) {
       return List.of();
     }
-    GuardStateFile file =
-        new GuardStateFile(Factories.store(notice -> {}), settings.value(SettingsTable.CONF_DIR));
+    GuardStateFile file = new GuardStateFile(Factories.store(notice -> {}), settings.confDir());
     List<Loss> losses = new ArrayList<>(file.read(warning -> {}).losses());
     losses.removeIf(
         one -> members.node(one.instance().node()).filter(ClusterReport::isAlive).isPresent());

@@ -132,7 +132,7 @@ public final class DaemonlessNode {
                   .because(
                       "Serf no longer starts it, it fails at its start, or a slow handler blocks Serf's events")
                   .fix("check Serf's event_handlers and log" + ifRemoved(events)));
-        } else if (Files.exists(settings.value(SettingsTable.CONF_DIR).resolve("services.json"))) {
+        } else if (Files.exists(settings.confDir().resolve("services.json"))) {
           problems.addAll(outdatedFiles(client, stats, configuration));
         }
       }

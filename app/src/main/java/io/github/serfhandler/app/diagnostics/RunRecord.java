@@ -4,11 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +46,7 @@ public final class RunRecord {
   private String error = "";
 
   private RunRecord(Settings settings, String name) {
-    file = settings.value(SettingsTable.CONF_DIR).resolve(StateFile.FOLDER).resolve(name);
+    file = settings.stateDir().resolve(name);
     try {
       for (String line :
           new String(store.read(file, MAX_BYTES).orElse(new byte[0]), UTF_8).split("\n", -1)) {

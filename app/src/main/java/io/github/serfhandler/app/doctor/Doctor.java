@@ -8,7 +8,6 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.config.ConfigStore;
@@ -50,7 +49,7 @@ public final class Doctor {
 
   /** Runs the checks, prerequisites first. */
   public List<Findings.Check> examine() {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     found.ok("java", "version " + Runtime.version());
     run("serf program", () -> MachineChecks.serf(environment, found));
     run("settings", () -> SettingsChecks.run(settings, environment, found));

@@ -99,7 +99,7 @@ final class MachineChecks {
       return;
     }
     String hostPort = settings.text(SettingsTable.API_LISTEN);
-    OptionalInt stranger = PortOwner.foreignUser(listen, settings.value(SettingsTable.CONF_DIR));
+    OptionalInt stranger = PortOwner.foreignUser(listen, settings.confDir());
     if (stranger.isPresent()) {
       found.fail(
           "api",

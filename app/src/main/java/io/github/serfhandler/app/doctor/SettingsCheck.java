@@ -61,7 +61,7 @@ public final class SettingsCheck {
    */
   public static void requireServicesFit(Settings settings) {
     LocalServices saved = new LocalServices(Scheduler.SYSTEM);
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     if (LocalServices.hasReadableRegistrations(confDir)) {
       saved.open(Factories.store(notice -> {}), confDir);
     }
@@ -85,7 +85,7 @@ public final class SettingsCheck {
    * missing for a while, but a reload must not abandon a usable directory.
    */
   public static void requireWritable(Settings next) {
-    Path folder = next.value(SettingsTable.CONF_DIR).toAbsolutePath();
+    Path folder = next.confDir().toAbsolutePath();
     Path existing = folder;
     while (existing.getParent() != null && !Files.exists(existing)) {
       existing = existing.getParent();

@@ -81,7 +81,7 @@ final class SettingsChecks {
 
   /** Finds secrets that others can read, and a settings file that others can change. */
   private static void secrets(Settings settings, Findings found) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     if (settings.get(SettingsTable.RPC_AUTH).isPresent()
         && settings
             .origin(SettingsTable.RPC_AUTH)
@@ -134,7 +134,7 @@ final class SettingsChecks {
         found.warn(
             "secrets",
             config + " contains " + secret.key() + " and is readable by other users",
-            restrictRemedy(config, settings.value(SettingsTable.CONF_DIR)));
+            restrictRemedy(config, settings.confDir()));
       }
     }
   }

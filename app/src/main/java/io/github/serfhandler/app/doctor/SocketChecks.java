@@ -40,7 +40,7 @@ final class SocketChecks {
           "every user can create " + socket + " before serf-handler does",
           "use a directory that the service owns: api.socket: /run/serf-handler/api.sock");
     }
-    connect(socket, settings.value(SettingsTable.CONF_DIR), found);
+    connect(socket, settings.confDir(), found);
   }
 
   private static void connect(Path socket, Path confDir, Findings found) {

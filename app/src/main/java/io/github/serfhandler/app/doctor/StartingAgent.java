@@ -71,7 +71,7 @@ public final class StartingAgent {
    */
   private static boolean isStarting(Settings settings) {
     List<String> paths = new ArrayList<>();
-    paths.add("=" + settings.value(SettingsTable.CONF_DIR));
+    paths.add("=" + settings.confDir());
     settings.get(SettingsTable.CONFIG).ifPresent(file -> paths.add("=" + file));
     Instant begin = Instant.now().minus(STARTUP_GRACE);
     return ProcessHandle.allProcesses()

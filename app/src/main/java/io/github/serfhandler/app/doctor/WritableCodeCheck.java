@@ -40,7 +40,7 @@ record WritableCodeCheck(Map<String, String> environment, int user, Findings fou
 
   /** Runs the check for the running daemon's user, or else for the owner of its directory. */
   static void run(Settings settings, Map<String, String> environment, Findings found) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     int own = FilePermissions.owner(Path.of("/proc/self")).orElse(0);
     int user = PortOwner.daemonUser(confDir).orElse(FilePermissions.owner(confDir).orElse(own));
     new WritableCodeCheck(environment, user, found).check(settings);

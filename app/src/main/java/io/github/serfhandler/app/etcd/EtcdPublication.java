@@ -6,7 +6,6 @@ import io.github.serfhandler.app.publish.ProductNodes;
 import io.github.serfhandler.app.publish.ProductNodes.Answers;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
@@ -17,7 +16,6 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.TooLongException;
-import io.github.serfhandler.files.StateFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -45,8 +43,7 @@ public final class EtcdPublication {
     Settings settings = invocation.settings();
     Key key = update.key();
     long index = update.version().number();
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
-    Path folder = confDir.resolve(StateFile.FOLDER).resolve("etcd").resolve(key.product());
+    Path folder = settings.stateDir().resolve("etcd").resolve(key.product());
     Consumer<IOException> errors = e -> invocation.warnOnce(UNRECORDED.formatted(folder));
     try (LastChange last = new LastChange(folder.resolve(key.name()), errors);
         SerfClient client = Factories.client(settings)) {

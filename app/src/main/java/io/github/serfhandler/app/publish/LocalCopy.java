@@ -231,7 +231,7 @@ public final class LocalCopy {
 
   /** Returns the path of the key's file, which applications read. */
   public Path file(Key key) {
-    return key.file(settings.value(SettingsTable.CONF_DIR));
+    return key.file(settings.confDir());
   }
 
   /** Returns the configuration in the key's file; empty if the file is unreadable or invalid. */

@@ -7,7 +7,6 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.client.SerfClient;
@@ -283,7 +282,7 @@ public final class Publication {
 
   /** Fails if a new configuration key would hide a pair of the same name from Consul's clients. */
   private static void requireNoPair(Invocation invocation, Key key) {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    Path confDir = invocation.settings().confDir();
     if (!Files.exists(key.file(confDir))
         && Files.exists(PlainPair.key(key.product(), key.toString()).file(confDir))) {
       throw new FailedException(

@@ -20,7 +20,7 @@ public final class ConfigStoreSettings {
   /** Creates the store for the configuration directory, without reading anything yet. */
   public static ConfigStore open(Settings settings, Consumer<String> notices) {
     return new ConfigStore(
-        settings.value(SettingsTable.CONF_DIR),
+        settings.confDir(),
         new FileStore(Clock.systemUTC(), notices),
         Clock.systemUTC(),
         settings.value(SettingsTable.CONFIG_HISTORY),

@@ -107,10 +107,7 @@ public final class Factories {
     return settings
         .get(SettingsTable.CONFIG_FLEET)
         .map(ClusterIdentity::of)
-        .orElseGet(
-            () ->
-                ClusterIdentity.remembered(
-                    settings.value(SettingsTable.CONF_DIR), store(notice -> {})));
+        .orElseGet(() -> ClusterIdentity.remembered(settings.confDir(), store(notice -> {})));
   }
 
   /** Creates this node's replica of the configuration, without listeners. */
@@ -142,7 +139,7 @@ public final class Factories {
       replica.addListener(
           ChangeCommands.runOnce(
               settings.value(SettingsTable.CONFIG_RULES),
-              settings.value(SettingsTable.CONF_DIR),
+              settings.confDir(),
               System.getLogger("io.github.serfhandler.rule")));
     }
     return replica;
@@ -154,10 +151,7 @@ public final class Factories {
     if (settings.value(SettingsTable.CONFIG_ROLLING)) {
       rules.add(Rule.ofRolling()); // This rule goes last, because the others are exceptions to it.
     }
-    return new Rules(
-        rules,
-        settings.value(SettingsTable.CONF_DIR).resolve(Discovery.OWN_FOLDER),
-        System.getLogger("io.github.serfhandler.rule"));
+    return new Rules(rules, settings.stateDir(), System.getLogger("io.github.serfhandler.rule"));
   }
 
   /**
@@ -275,8 +269,8 @@ public final class Factories {
    * Reads the other nodes' service records that the local daemon has saved, for use by a command.
    */
   public static NodeRecords records(Settings settings) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
-    return NodeRecords.read(store(notice -> {}), confDir, settings.value(SettingsTable.EVENTS));
+    return NodeRecords.read(
+        store(notice -> {}), settings.confDir(), settings.value(SettingsTable.EVENTS));
   }
 
   /** Returns the catalog of some members, with the services in their saved records. */
@@ -305,7 +299,7 @@ public final class Factories {
             null,
             distances,
             (guarded, losses, isMassLoss) -> guarded.select(reachability, zones));
-    AddressCheck addresses = new ReassignedAddresses(store, settings.value(SettingsTable.CONF_DIR));
+    AddressCheck addresses = new ReassignedAddresses(store, settings.confDir());
     return discovery(Scheduler.SYSTEM, settings, files, store, sources.with(addresses), warnings);
   }
 
@@ -318,7 +312,7 @@ public final class Factories {
       Discovery.Sources sources,
       Consumer<String> warnings) {
     return new Discovery(
-        settings.value(SettingsTable.CONF_DIR),
+        settings.confDir(),
         products(settings),
         files,
         new GuardSettings(
@@ -348,12 +342,11 @@ public final class Factories {
 
   /** Reads the results of the daemon's connections during a mass loss. */
   public static Reachability reachability(Settings settings) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
     // The file is rare, and its reader's System.getLogger opens every jar, which slows down event.
-    if (!Files.exists(confDir.resolve(Discovery.OWN_FOLDER).resolve("reachability.json"))) {
+    if (!Files.exists(settings.stateDir().resolve("reachability.json"))) {
       return Reachability.NONE;
     }
-    return new ReachabilityFile(store(notice -> {}), confDir, Clock.systemUTC()).read();
+    return new ReachabilityFile(store(notice -> {}), settings.confDir(), Clock.systemUTC()).read();
   }
 
   /** Returns the services for which this node prefers its own zone. */

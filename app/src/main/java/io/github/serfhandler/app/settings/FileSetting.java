@@ -169,7 +169,7 @@ public final class FileSetting {
     List<FileSpec> defaults =
         settings.value(SettingsTable.FILES_DEFAULTS)
             ? FileSpec.plain(
-                settings.value(SettingsTable.CONF_DIR),
+                settings.confDir(),
                 new JsonRenderer(),
                 new YamlRenderer(),
                 new HostsRenderer(settings.value(SettingsTable.HOSTS_SLOTS)))
@@ -195,10 +195,7 @@ public final class FileSetting {
   private FileSpec spec(Settings settings) {
     HaproxySettings complete = completeHaproxy(settings.value(SettingsTable.FILES_RENDER));
     Renderer renderer = renderer(settings, complete);
-    Path path =
-        fields
-            .get(FileFields.PATH)
-            .orElse(settings.value(SettingsTable.CONF_DIR).resolve(renderer.fileName()));
+    Path path = fields.get(FileFields.PATH).orElse(settings.confDir().resolve(renderer.fileName()));
     FileSpec.Builder spec = FileSpec.of(path, renderer).access(access());
     if (format == Format.HOSTS) {
       spec.block(fields.get(FileFields.BLOCK).orElseGet(() -> block(path, settings)));
@@ -232,7 +229,7 @@ public final class FileSetting {
    * another serf-handler shares the file; otherwise an empty name.
    */
   private static String block(Path path, Settings settings) {
-    String own = Originals.blockName(settings.value(SettingsTable.CONF_DIR));
+    String own = Originals.blockName(settings.confDir());
     try {
       return new FileStore(Clock.systemUTC(), notice -> {})
           .read(path, ManagedFile.MAX_BYTES_AROUND_BLOCK)

@@ -63,7 +63,7 @@ public final class LocalConfiguration implements AutoCloseable {
 
   @GuardedBy("this")
   private ConfigStore open(Settings settings) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR).toAbsolutePath();
+    Path confDir = settings.confDir().toAbsolutePath();
     if (store == null || !confDir.equals(store.folder().toAbsolutePath())) {
       close();
       index = null;

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.settings;
 import io.github.serfhandler.app.settings.SettingsLoader.Value;
 import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.validation.UnknownVariables;
+import io.github.serfhandler.files.StateFile;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -184,6 +185,16 @@ public final class Settings {
     return value.isPresent() ? setting.type().format(value.get()) : "-";
   }
 
+  /** Returns the directory for generated files, configuration and state. */
+  public Path confDir() {
+    return value(SettingsTable.CONF_DIR);
+  }
+
+  /** Returns the subdirectory of {@link #confDir} in which serf-handler keeps its own state. */
+  public Path stateDir() {
+    return confDir().resolve(StateFile.FOLDER);
+  }
+
   /**
    * Returns the directories that may hold this node's published configuration: the effective
    * configuration directory and, if a flag or variable overrides it, the one from the settings
@@ -191,7 +202,7 @@ public final class Settings {
    */
   public List<Path> configDirs() {
     Path usual = loader.fileConfDir;
-    Path confDir = value(SettingsTable.CONF_DIR);
+    Path confDir = confDir();
     return usual == null || usual.equals(confDir) ? List.of(confDir) : List.of(confDir, usual);
   }
 

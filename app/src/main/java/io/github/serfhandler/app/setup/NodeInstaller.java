@@ -117,7 +117,7 @@ public final class NodeInstaller {
   Settings ofService(Settings settings) {
     Path confDir = machine.path(NodeFiles.CONF_DIR);
     if (!settings.isDefault(SettingsTable.CONF_DIR)) {
-      confDir = confDir.resolve(settings.value(SettingsTable.CONF_DIR));
+      confDir = confDir.resolve(settings.confDir());
     }
     return settings.with(SettingsTable.CONF_DIR, confDir, NodeFiles.SETTINGS);
   }
@@ -177,7 +177,7 @@ public final class NodeInstaller {
                 .orElse(NodeFiles.PEER_PORT);
         Preflight.requireFreeTcp(setup.advertise().address().ip(), peerPort);
         forgetNodes();
-        transaction.keepEmptyOnRollback(settings().value(SettingsTable.CONF_DIR));
+        transaction.keepEmptyOnRollback(settings().confDir());
       }
     }
 
@@ -241,7 +241,7 @@ public final class NodeInstaller {
    * miss those nodes and keep their instances in rotation.
    */
   public void forgetNodes() {
-    Path confDir = settings().value(SettingsTable.CONF_DIR);
+    Path confDir = settings().confDir();
     System.Logger log = System.getLogger(NodeInstaller.class.getPackageName());
     for (String name :
         List.of(

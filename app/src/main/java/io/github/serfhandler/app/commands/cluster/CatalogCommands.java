@@ -98,7 +98,7 @@ public final class CatalogCommands {
               ? Factories.metadata(invocation.configStore(), notice -> {}).apply(members)
               : members;
       GuardState state =
-          new GuardStateFile(Factories.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
+          new GuardStateFile(Factories.store(notice -> {}), settings.confDir())
               .read(invocation::warn);
       String self = client.agentName();
       ProductSubscription subscription =

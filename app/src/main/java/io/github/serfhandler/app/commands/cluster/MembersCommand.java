@@ -65,7 +65,7 @@ public final class MembersCommand implements Command.Work {
   /** Records a run, unless it is from a terminal, which says nothing about the cron job. */
   private static void record(Settings settings, boolean isManual, String failure) {
     // A failed run must not create the directory, whose name may be mistyped.
-    if (!isManual && Files.isDirectory(settings.value(SettingsTable.CONF_DIR))) {
+    if (!isManual && Files.isDirectory(settings.confDir())) {
       RunRecord runs = RunRecord.ofMembers(settings);
       runs.addRun(System.currentTimeMillis());
       runs.setResult("run of serf-handler members", failure);
@@ -175,7 +175,7 @@ public final class MembersCommand implements Command.Work {
         ManagedFiles.updateOnce(
             files.stream().filter(file -> !file.isPlain()).toList(),
             store,
-            settings.value(SettingsTable.CONF_DIR),
+            settings.confDir(),
             result.snapshot());
     others.warnings().forEach(reloads);
     return result.with(others.updated(), others.failures());

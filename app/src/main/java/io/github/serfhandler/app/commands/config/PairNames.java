@@ -3,7 +3,6 @@ package io.github.serfhandler.app.commands.config;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.control.AgentClient;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore;
@@ -33,7 +32,7 @@ final class PairNames {
     }
     candidates.add(PlainPair.key(product, name));
     candidates.add(PlainPair.key(product, product + "/" + name));
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    Path confDir = invocation.settings().confDir();
     if (candidates.stream().noneMatch(key -> Files.exists(key.file(confDir)))
         && new AgentClient(invocation.settings()).isCatchingUp(product)) {
       throw new FailedException(

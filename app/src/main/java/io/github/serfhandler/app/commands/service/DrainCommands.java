@@ -103,7 +103,7 @@ public final class DrainCommands {
     this.invocation = invocation;
     this.client = client;
     this.inUse = inUse;
-    this.confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    this.confDir = invocation.settings().confDir();
     this.agent = new AgentClient(invocation.settings());
     this.wait =
         new DrainWait(invocation, client, agent, inUse, invocation.given(ProgressThrottle.TIMEOUT));

@@ -13,7 +13,6 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.diagnostics.PairLabels;
 import io.github.serfhandler.app.settings.Setting;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.history.Change;
@@ -65,7 +64,7 @@ public final class HistoryCommand {
   HistoryCommand(Invocation invocation) {
     this.invocation = invocation;
     this.pairs = new PairLabels(invocation::configStore);
-    this.files = new HistoryFiles(invocation.settings().value(SettingsTable.CONF_DIR));
+    this.files = new HistoryFiles(invocation.settings().confDir());
   }
 
   public static Command command() {

@@ -9,7 +9,6 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.LocalInstance;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.TagProblem;
@@ -64,7 +63,7 @@ public final class TagsCommands {
       done =
           LocalTags.change(
               client,
-              invocation.settings().value(SettingsTable.CONF_DIR),
+              invocation.settings().confDir(),
               before -> {
                 ServiceTags after = before;
                 for (String typed : entries) {

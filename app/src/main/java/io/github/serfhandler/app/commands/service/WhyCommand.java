@@ -303,7 +303,7 @@ public final class WhyCommand {
     DownReasons reasons = ClusterReport.reasons(settings, client, asked);
     Set<String> silent = new HashSet<>(asked);
     silent.removeIf(name -> reasons.byNode().containsKey(name) || !known.hasHandler(name));
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     boolean isDaemonless = !agent.isRunning() && DaemonlessNode.isRecognised(settings);
     String agentFault =
         agent.isRunning() || isDaemonless

@@ -88,7 +88,7 @@ public final class LeaveCommand {
     invocation.print(
         hasChanges
             ? "This machine has left the cluster. Its settings, its generated files and the data in %s were kept, so a load balancer here still uses the last known instances."
-                .formatted(command.node.settings().value(SettingsTable.CONF_DIR))
+                .formatted(command.node.settings().confDir())
             : "nothing to change");
     return ExitStatus.DONE;
   }
@@ -168,9 +168,7 @@ public final class LeaveCommand {
 
   private int command(PrintStream output, String... arguments) {
     Map<String, String> environment =
-        Map.of(
-            SettingsTable.CONF_DIR.variable(),
-            node.settings().value(SettingsTable.CONF_DIR).toString());
+        Map.of(SettingsTable.CONF_DIR.variable(), node.settings().confDir().toString());
     return new Cli(commands, environment, output, output, machine.path(NodeFiles.SETTINGS))
         .run(arguments);
   }

@@ -5,7 +5,6 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.membership.MemberChecks;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
@@ -161,7 +160,7 @@ final class TokenJoin {
     if (!node.isMember() && !stored.isEmpty()) {
       throw new FailedException(
           "this machine stores configuration of %s from another cluster, which would spread to the new one; back it up with serf-handler config export if you need it, then move the directory %s away"
-              .formatted(Names.of(stored), settings.value(SettingsTable.CONF_DIR)));
+              .formatted(Names.of(stored), settings.confDir()));
     }
   }
 

@@ -213,7 +213,7 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     for (Setting<Path> written : List.of(SettingsTable.METRICS_FILE, SettingsTable.API_SOCKET)) {
       settings.get(written).ifPresent(path -> add(all, written, path, Use.WRITTEN));
     }
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     add(all, SettingsTable.CONF_DIR, confDir, Use.KEPT);
     add(all, SettingsTable.CONF_DIR, confDir.resolve(StateFile.FOLDER), Use.STATE);
     settings

@@ -112,7 +112,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
 
   /** Finds configured files that root can read but the service's user cannot. */
   private static void unreadable(Settings settings, List<String> warnings) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    Path confDir = settings.confDir();
     for (Setting<?> setting : SettingsTable.ALL) {
       if (setting.type().placeholder().equals("FILE")
           && !setting.equals(SettingsTable.METRICS_FILE)

@@ -8,7 +8,6 @@ import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -91,9 +90,6 @@ public final class UnusableKeys {
   }
 
   private static Path file(Settings settings) {
-    return settings
-        .value(SettingsTable.CONF_DIR)
-        .resolve(StateFile.FOLDER)
-        .resolve("unusable-keys");
+    return settings.stateDir().resolve("unusable-keys");
   }
 }
