@@ -237,8 +237,8 @@ public final class ChangeRecorder {
                 count(
                     "the handler " + name,
                     "failed",
-                    same.stream().mapToLong(one -> one.failed() + one.timedOut()).sum(),
-                    same.get(0).lastFailure()));
+                    same.stream().mapToLong(one -> one.calls().failures()).sum(),
+                    same.get(0).calls().lastFailure()));
   }
 
   private void count(String subject, String what, long count, String failure) {

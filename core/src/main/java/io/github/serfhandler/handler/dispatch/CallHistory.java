@@ -9,10 +9,15 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Statistics of one handler's completed calls; {@link HandlerStatus} describes the fields.
- * Immutable.
+ * Statistics of one handler's completed calls. Immutable.
+ *
+ * @param failedInRow the number of consecutive calls, up to the latest, that failed or timed out
+ * @param answers the number of responses to queries
+ * @param lastMillis the duration of the last call
+ * @param lastOutcome how the last call ended; empty before the first
+ * @param lastFailure the reason for the most recent failure; empty if no call has failed
  */
-record CallHistory(
+public record CallHistory(
     Map<Outcome, Long> outcomes,
     int failedInRow,
     long answers,
@@ -39,6 +44,11 @@ record CallHistory(
 
   private static String line(Throwable failure) {
     return SafeText.replace(SafeText.shorten(Messages.of(failure), MAX_FAILURE_LENGTH), ' ');
+  }
+
+  /** Returns the number of calls that failed or timed out. */
+  public long failures() {
+    return count(Outcome.FAILED) + count(Outcome.TIMED_OUT);
   }
 
   /** Returns the number of calls with the given outcome. */

@@ -328,23 +328,10 @@ final class HandlerQueue {
         call == null
             ? HandlerStatus.State.IDLE
             : call.stuck ? HandlerStatus.State.STUCK : HandlerStatus.State.RUNNING;
+    String since = call == null ? "" : call.begin.toString();
     return Optional.of(
         new HandlerStatus(
-            handler.name(),
-            state,
-            call == null ? "" : call.begin.toString(),
-            waiting.size(),
-            calls.count(Outcome.HANDLED),
-            calls.count(Outcome.NOT_HANDLED),
-            calls.count(Outcome.FAILED),
-            calls.count(Outcome.TIMED_OUT),
-            calls.failedInRow(),
-            dropped,
-            calls.answers(),
-            calls.lastMillis(),
-            calls.lastOutcome(),
-            calls.lastFailure(),
-            overflowed));
+            handler.name(), state, since, waiting.size(), dropped, calls, overflowed));
   }
 
   /** Adds the metrics of this handler, if the node has its role. */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.handler.dispatch;
 
+import io.github.serfhandler.handler.HandlerCall.Outcome;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -14,16 +15,8 @@ import java.util.Locale;
  * @param state the handler's current state
  * @param since the start of the current call in ISO 8601 format; empty if none is running
  * @param waiting the number of queued events
- * @param handled the number of successful calls
- * @param notHandled the number of calls for events that the handler does not handle
- * @param failed the number of failed calls
- * @param timedOut the number of calls that were interrupted at their timeout
- * @param failedInRow the number of consecutive calls, up to the latest, that failed or timed out
  * @param dropped the number of events dropped because the queue was full
- * @param answers the number of responses to queries
- * @param lastMillis the duration of the last call
- * @param lastOutcome how the last call ended; empty before the first
- * @param lastFailure the reason for the most recent failure; empty if no call has failed
+ * @param calls the statistics of the completed calls
  * @param isTooSlow whether events have been dropped since the queue was last empty
  */
 public record HandlerStatus(
@@ -31,16 +24,8 @@ public record HandlerStatus(
     State state,
     String since,
     int waiting,
-    long handled,
-    long notHandled,
-    long failed,
-    long timedOut,
-    int failedInRow,
     long dropped,
-    long answers,
-    long lastMillis,
-    String lastOutcome,
-    String lastFailure,
+    CallHistory calls,
     boolean isTooSlow) {
   /**
    * The number of consecutive failures that points to a broken handler and not to a single bad
@@ -71,10 +56,10 @@ public record HandlerStatus(
           Problem.critical(ProblemCode.HANDLER_STUCK, handler + " is stuck")
               .because("it ignored its interrupt and receives no further events until it returns")
               .fix("fix the handler, then run: systemctl restart serf-handler"));
-    } else if (failedInRow >= FAILURE_THRESHOLD) {
+    } else if (calls.failedInRow() >= FAILURE_THRESHOLD) {
       found.add(
           Problem.warning(ProblemCode.HANDLER_FAILING, handler + " fails repeatedly")
-              .because(lastFailure));
+              .because(calls.lastFailure()));
     }
     if (isTooSlow) {
       found.add(
@@ -92,15 +77,15 @@ public record HandlerStatus(
         .put("state", state.word())
         .put("since", since)
         .put("waiting", waiting)
-        .put("handled", handled)
-        .put("notHandled", notHandled)
-        .put("failed", failed)
-        .put("timedOut", timedOut)
+        .put("handled", calls.count(Outcome.HANDLED))
+        .put("notHandled", calls.count(Outcome.NOT_HANDLED))
+        .put("failed", calls.count(Outcome.FAILED))
+        .put("timedOut", calls.count(Outcome.TIMED_OUT))
         .put("dropped", dropped)
-        .put("answers", answers)
-        .put("lastMs", lastMillis)
-        .put("lastOutcome", lastOutcome)
-        .put("lastFailure", lastFailure)
+        .put("answers", calls.answers())
+        .put("lastMs", calls.lastMillis())
+        .put("lastOutcome", calls.lastOutcome())
+        .put("lastFailure", calls.lastFailure())
         .build();
   }
 }

@@ -4,26 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.handler.dispatch.HandlerStatus.State;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class HandlerStatusTest {
   private static List<String> problems(State state, int failedInRow, boolean isTooSlow) {
-    return new HandlerStatus(
-            "deploy",
-            state,
-            "",
-            0,
-            9,
-            0,
-            failedInRow,
-            0,
-            failedInRow,
-            0,
-            0,
-            1,
-            "",
-            "status 1",
-            isTooSlow)
+    CallHistory calls = new CallHistory(Map.of(), failedInRow, 0, 1, "", "status 1");
+    return new HandlerStatus("deploy", state, "", 0, 0, calls, isTooSlow)
         .problems().stream().map(one -> one.code().word() + " " + one).toList();
   }
 
