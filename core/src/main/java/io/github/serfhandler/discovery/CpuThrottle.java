@@ -30,7 +30,7 @@ final class CpuThrottle {
   private static final long NOTE_NANOS = Duration.ofSeconds(10).toNanos();
 
   private static final Problem SHORTAGE =
-      Problem.of(Problem.Severity.NOTE, ProblemCode.CPU_SHORTAGE, "serf-handler lacks CPU time")
+      Problem.note(ProblemCode.CPU_SHORTAGE, "serf-handler lacks CPU time")
           .because("it notices failed and new nodes later, and delays the repair of configuration")
           .fix("reduce the load on the machine, or give serf-handler more CPU time");
 

@@ -285,8 +285,7 @@ public final class ReassignedAddresses implements AddressCheck {
     return nodes.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(
-                    Problem.Severity.NOTE,
+            Problem.note(
                     ProblemCode.ADDRESS_REASSIGNED,
                     "the instances of " + Names.of(nodes) + " are no longer retained")
                 .because(

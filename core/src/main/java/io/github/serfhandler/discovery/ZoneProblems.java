@@ -79,10 +79,8 @@ public final class ZoneProblems implements SnapshotListener {
     return names.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(
-                    Problem.Severity.NOTE,
-                    ProblemCode.ZONE_FAILOVER,
-                    "other zones serve requests for " + Names.of(names))
+            Problem.note(
+                    ProblemCode.ZONE_FAILOVER, "other zones serve requests for " + Names.of(names))
                 .because(failoverReason(snapshot, names)));
   }
 
@@ -125,8 +123,7 @@ public final class ZoneProblems implements SnapshotListener {
     return unknown.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(
-                    Problem.Severity.NOTE,
+            Problem.note(
                     ProblemCode.ZONE_PREFERENCE_UNUSED,
                     "prefer_zone has no effect for " + Names.of(unknown))
                 .because("the node sees no such service")

@@ -125,7 +125,7 @@ public final class ConnectionMonitor {
   }
 
   private static Problem note(String text) {
-    return Problem.of(Problem.Severity.NOTE, ProblemCode.CONNECTIONS_UNMANAGED, text);
+    return Problem.note(ProblemCode.CONNECTIONS_UNMANAGED, text);
   }
 
   /** Counts the connections of this node's load balancers to drained instances. */

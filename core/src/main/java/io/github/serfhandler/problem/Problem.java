@@ -153,6 +153,11 @@ public record Problem(
     return of(Severity.WARNING, kind, text);
   }
 
+  /** Creates a problem with the severity {@link Severity#NOTE}. */
+  public static Problem note(ProblemCode code, String text) {
+    return of(Severity.NOTE, code, text);
+  }
+
   /** Returns whether this problem is only informational. */
   public boolean isNote() {
     return severity == Severity.NOTE;

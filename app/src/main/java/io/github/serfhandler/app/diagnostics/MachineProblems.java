@@ -88,10 +88,7 @@ public final class MachineProblems {
     return failure.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(
-                    Problem.Severity.NOTE,
-                    ProblemCode.FILES_POLLED,
-                    "changes of files are noticed up to 3 s late")
+            Problem.note(ProblemCode.FILES_POLLED, "changes of files are noticed up to 3 s late")
                 .because(failure)
                 .fix(
                     "raise fs.inotify.max_user_instances and fs.inotify.max_user_watches with sysctl"));

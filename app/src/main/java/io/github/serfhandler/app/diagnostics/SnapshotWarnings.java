@@ -349,10 +349,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       file.renderer().inputWarnings().forEach(text -> warn("%s", SafeText.escape(text)));
       if (!ofFile.isEmpty()) {
         notes.add(
-            Problem.of(
-                    Problem.Severity.NOTE,
-                    ProblemCode.SERVICES_OMITTED,
-                    origin + " may omit services")
+            Problem.note(ProblemCode.SERVICES_OMITTED, origin + " may omit services")
                 .because(Names.of(ofFile, "; ", 1)));
       }
       ConnectionMonitor.missingSocket(file, snapshot).ifPresent(notes::add);

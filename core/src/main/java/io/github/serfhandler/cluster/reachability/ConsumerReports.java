@@ -325,10 +325,7 @@ public record ConsumerReports(
         });
     if (!truncated.isEmpty()) {
       problems.add(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.STATUS_INCOMPLETE,
-                  "the lists of consumers are incomplete")
+          Problem.note(ProblemCode.STATUS_INCOMPLETE, "the lists of consumers are incomplete")
               .because(
                   "the node consumes more services than fit in its response, in which failures come first")
               .fix("for one service, run: serf-handler why SERVICE")

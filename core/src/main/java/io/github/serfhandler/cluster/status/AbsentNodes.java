@@ -5,7 +5,6 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.schedule.Reactions;
@@ -123,7 +122,7 @@ public final class AbsentNodes {
     return failed.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(Severity.NOTE, ProblemCode.EPHEMERAL_NODE_FAILED, "ephemeral node failed")
+            Problem.note(ProblemCode.EPHEMERAL_NODE_FAILED, "ephemeral node failed")
                 .because("it is forgotten after some minutes, unless a network partition is likely")
                 .fix("wait, or run: serf-handler remove --failed")
                 .on(failed));
@@ -143,7 +142,7 @@ public final class AbsentNodes {
     return drained.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(Severity.NOTE, ProblemCode.DRAINED_NODE_DOWN, "drained node is unavailable")
+            Problem.note(ProblemCode.DRAINED_NODE_DOWN, "drained node is unavailable")
                 .because("all its services were drained first, so it is probably rebooting")
                 .fix(
                     "systemd units that run undrain restore their services at boot; otherwise,"

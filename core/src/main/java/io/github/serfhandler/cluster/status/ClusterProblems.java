@@ -372,10 +372,8 @@ public final class ClusterProblems {
             });
     if (!restarting.isEmpty()) {
       problems.add(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.INSTANCE_RESTARTING,
-                  "an instance is restarting or has just crashed")
+          Problem.note(
+                  ProblemCode.INSTANCE_RESTARTING, "an instance is restarting or has just crashed")
               .because("its port is closed: " + Names.of(restarting))
               .fix("wait; it is reported as unhealthy unless it returns within 30 s")
               .on(restartingNodes));

@@ -355,7 +355,7 @@ public record ClusterStatus(
 
   /** Returns a note about something that the status does not cover. */
   static Problem incompleteNote(String text) {
-    return Problem.of(Problem.Severity.NOTE, ProblemCode.STATUS_INCOMPLETE, text);
+    return Problem.note(ProblemCode.STATUS_INCOMPLETE, text);
   }
 
   private void addOmitted(NodeStatus.Flag flag, String text, List<Problem> problems) {

@@ -5,7 +5,6 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
@@ -64,8 +63,7 @@ final class ForgottenDrains {
       byReason.forEach(
           (reason, names) ->
               notes.add(
-                  Problem.of(
-                          Severity.NOTE,
+                  Problem.note(
                           isOld(reason, now)
                               ? ProblemCode.DRAIN_FORGOTTEN
                               : ProblemCode.INSTANCE_DRAINED,

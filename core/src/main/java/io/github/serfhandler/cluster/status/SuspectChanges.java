@@ -371,10 +371,8 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
         suspects.stream().skip(1).map(one -> one.key() + " version " + one.version()).toList();
     // The texts have no local times, so that the reports of several nodes are merged.
     return Optional.of(
-        Problem.of(
-                Problem.Severity.NOTE,
-                ProblemCode.FAILED_AFTER_CHANGE,
-                service + " failed after a configuration change")
+        Problem.note(
+                ProblemCode.FAILED_AFTER_CHANGE, service + " failed after a configuration change")
             .because(
                 "%s was changed to version %d%s at most 15 minutes earlier%s"
                     .formatted(

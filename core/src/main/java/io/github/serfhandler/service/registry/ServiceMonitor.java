@@ -493,7 +493,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     }
     String text = "an instance stays in rotation although its check keeps warning";
     Problem note =
-        Problem.of(Problem.Severity.NOTE, ProblemCode.CHECK_WARNING, text)
+        Problem.note(ProblemCode.CHECK_WARNING, text)
             .because(Names.of(remedies.keySet()))
             .fix("to take it out, " + String.join(", or ", new TreeSet<>(remedies.values())));
     return remedies.isEmpty() ? Optional.empty() : Optional.of(note);

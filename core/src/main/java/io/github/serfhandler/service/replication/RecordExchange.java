@@ -290,10 +290,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       return List.of();
     }
     return List.of(
-        Problem.of(
-                Problem.Severity.NOTE,
-                ProblemCode.UDP_BLOCKED,
-                "service records arrive over TCP only")
+        Problem.note(ProblemCode.UDP_BLOCKED, "service records arrive over TCP only")
             .because("requests over UDP to " + Names.of(nodes) + " get no response")
             .fix("allow UDP from any source port to Serf's port, in both directions"));
   }

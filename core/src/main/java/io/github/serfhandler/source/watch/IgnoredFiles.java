@@ -67,9 +67,7 @@ final class IgnoredFiles {
       if (!reason.isEmpty()) {
         String text = source + " has files of " + product + " that are not published as keys";
         found.add(
-            Problem.of(Problem.Severity.NOTE, ProblemCode.SOURCE_FILES_IGNORED, text)
-                .because(reason)
-                .naming(product));
+            Problem.note(ProblemCode.SOURCE_FILES_IGNORED, text).because(reason).naming(product));
       }
     }
     return found;
