@@ -156,6 +156,16 @@ record KeyTable(NavigableMap<String, Row> rows, long floor, long last) {
     return index;
   }
 
+  /**
+   * Returns the index for clients. As in Consul, that of an empty prefix follows all changes.
+   *
+   * <p>Spring Cloud Consul depends on this. It waits for its prefixes one after another, and never
+   * updates the index of an empty one, so each of those would delay a change by a whole wait.
+   */
+  long servedIndex(KeySelection selection) {
+    return selection.isPrefix() && items(selection).isEmpty() ? last : index(selection);
+  }
+
   private List<Map.Entry<String, Row>> select(KeySelection selection) {
     List<Map.Entry<String, Row>> selected = new ArrayList<>();
     for (Map.Entry<String, Row> entry : rows.tailMap(selection.name()).entrySet()) {

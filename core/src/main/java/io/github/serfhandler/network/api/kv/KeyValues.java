@@ -187,7 +187,7 @@ public final class KeyValues implements AutoCloseable {
     List<Item> shown = table.items(selection);
     requireReadable(request.sender(), key, many, shown);
     Map<String, String> headers =
-        ConsulApi.headers(KeyIndexes.forClient(table.index(selection), sent));
+        ConsulApi.headers(KeyIndexes.forClient(table.servedIndex(selection), sent));
     if (shown.isEmpty()
         && !(view.isEnabled() && key.isEmpty() && request.query().containsKey("keys"))) {
       String reason = view.isEnabled() ? "" : "the key-value API is disabled; set api.kv: on\n";

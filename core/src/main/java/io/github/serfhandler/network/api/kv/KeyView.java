@@ -378,10 +378,10 @@ public final class KeyView implements AutoCloseable {
   /** Completes when the index of a selection exceeds that of a query, or the query times out. */
   CompletableFuture<Boolean> await(KeySelection selection, BlockingQuery query) {
     KeyTable before = table();
-    long known = query.index() == 0 ? Long.MAX_VALUE : before.index(selection);
-    if (known > query.index()) {
+    if (query.index() == 0 || before.servedIndex(selection) > query.index()) {
       return CompletableFuture.completedFuture(true);
     }
+    long known = before.index(selection);
     Watch watch = new Watch(selection, known, query.startAfter(before.last()));
     watches.add(watch);
     if (table.index(selection) > known) {

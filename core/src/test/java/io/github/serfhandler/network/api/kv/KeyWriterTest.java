@@ -297,6 +297,26 @@ class KeyWriterTest {
     assertThat(modifyIndex("shop/db?index=" + second)).isLessThan(Integer.MAX_VALUE);
   }
 
+  /** Spring waits for its prefixes in turn, and keeps the first index of an empty one. */
+  @Test
+  void anEmptyPrefixDoesNotDelayAClientThatMustReadAnotherChange() throws Exception {
+    String empty = "config/application/?recurse&index=";
+    long first = headerIndex(empty + 0);
+    assertThat(put("config/web/greeting", "hello")).isEqualTo("true");
+    assertThat(headerIndex(empty + first + "&wait=10ms")).isGreaterThan(first);
+    long second = headerIndex(empty + first);
+
+    FutureTask<Integer> watch =
+        new FutureTask<>(() -> send("GET", empty + second, "").statusCode());
+    new Thread(watch).start();
+    Awaitility.await().until(() -> server.waiting() == 1);
+    assertThat(put("config/web/greeting", "hi")).isEqualTo("true");
+    assertThat(get("config/web/greeting")).isEqualTo("hi");
+    assertThat(server.waiting()).isEqualTo(1);
+    assertThat(put("config/application/greeting", "hello")).isEqualTo("true");
+    assertThat(watch.get()).isEqualTo(200);
+  }
+
   @Test
   void publishesReadsAndDeletes() throws Exception {
     assertThat(send("GET", "shop/db", "").statusCode()).isEqualTo(404);
