@@ -516,8 +516,13 @@ public final class ConfigIndex implements AutoCloseable {
       throws InterruptedException {
     String name = key.name();
     long now = data.clock.millis();
-    KeyState state = data.store.recovery().readState(key);
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
+    KeyState state = data.store.recovery().readState(key);
+    Drift earlier = before.flatMap(KeyState::drift).orElse(null);
+    if ((earlier == Drift.EDITED || earlier == Drift.BROKEN) && state.drift().isEmpty()) {
+      // An update restores an edited file before it replaces it, so wait for the update's lock.
+      state = data.store.recovery().repair(key);
+    }
     // BEHIND and UNREADABLE can resolve without any change to the files themselves.
     Drift drift = state.drift().orElse(null);
     boolean isFailing = drift == Drift.BEHIND || drift == Drift.UNREADABLE;

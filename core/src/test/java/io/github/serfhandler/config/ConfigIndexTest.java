@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -192,6 +193,30 @@ class ConfigIndexTest {
     assertThat(seen.changes()).isEmpty();
     assertThat(seen.rewritten()).containsExactly(update(1, "a").key());
     assertThat(other.refresh(PRODUCTS).rewritten()).isEmpty();
+  }
+
+  /** Such an update restores the old version first, which must not cause a reload of its own. */
+  @Test
+  void reportsOneChangeWhenAnUpdateReplacesAnEditedFile() throws Exception {
+    store(folder).apply(update(1, "a"), "test");
+    Files.writeString(file(), "hand");
+    ConfigIndex index = new ConfigIndex(store(folder), Clock.systemUTC());
+    index.refresh(PRODUCTS);
+    FutureTask<Refreshed> refresh = new FutureTask<>(() -> index.refresh(PRODUCTS));
+    Thread reader = new Thread(refresh);
+    ConfigFiles files =
+        new ConfigFiles(folder, new FileStore(Updates.CLOCK, notice -> {}), OptionalInt.empty()) {
+          @Override
+          void writeRecord(Key key, KeyHistoryFile record) {
+            reader.start();
+            await()
+                .until(() -> refresh.isDone() || reader.getState() == Thread.State.TIMED_WAITING);
+            super.writeRecord(key, record);
+          }
+        };
+    new ConfigStore(files, ConfigLock.TIMEOUT, KeyLimit.MAX, Updates.CLOCK, 1, notice -> {})
+        .apply(update(2, "b"), "test");
+    assertThat(text(refresh.get())).isEqualTo("product1/security version 1 BROKEN -> version 2");
   }
 
   @Test
