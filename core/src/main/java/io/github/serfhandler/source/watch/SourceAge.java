@@ -133,13 +133,13 @@ final class SourceAge {
     if (hasChanged || entry.isDeletion()) { // A clone can move to a commit that is still old.
       return commitTime() > 0 && commitTime() < time;
     }
-    boolean isOlder = entry.modified() > 0 && entry.modified() <= time;
+    if (commitTime() > 0 && time > 0) {
+      return entry.modified() <= time;
+    }
+    // A file of the same second is not older: a change is published seconds after it was made.
+    boolean isOlder = entry.modified() > 0 && entry.modified() < time;
     // Unlike a commit, a copy of an old file has a new time.
-    boolean hasCommits = commitTime() > 0 && time > 0;
-    return isOlder
-        || (!hasCommits
-            && history.get(0).isFromStore()
-            && wasReplaced(entry.key(), value, history));
+    return isOlder || (history.get(0).isFromStore() && wasReplaced(entry.key(), value, history));
   }
 
   private static Optional<Entry> lastOfSource(List<Entry> history) {

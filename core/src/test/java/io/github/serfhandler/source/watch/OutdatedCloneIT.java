@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two nodes without a history watch real clones of one repository. */
@@ -225,6 +226,18 @@ class OutdatedCloneIT {
     run("echo '%s' >second/shop/db.json".formatted(json("edited")));
     exchange();
     first.assertHas("edited");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-1, published", "0, edited"})
+  void aCopyWithoutGitYieldsOnlyIfItsFileIsOlder(int seconds, String winner) throws Exception {
+    commitPassword("published");
+    publishHead();
+    run("rm -rf second/.git; echo '%s' >second/shop/db.json".formatted(json("edited")));
+    run("touch -d @%d second/shop/db.json".formatted(committed + seconds));
+    second.start("empty");
+    exchange();
+    first.assertHas(winner);
   }
 
   @Test
