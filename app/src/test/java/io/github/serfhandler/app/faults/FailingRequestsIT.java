@@ -2,6 +2,7 @@ package io.github.serfhandler.app.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.problem.Problem;
@@ -242,13 +243,16 @@ class FailingRequestsIT {
   void reportsASharedOutageAndRollsNothingBack(Trial trial) {
     machines.hosts().forEach(host -> host.write("mode", "broken"));
     awaitProblem(ProblemCode.REQUESTS_FAILING);
-    Host.Output update =
-        machines.host("web1").command("config", "set", "shop", "app", "database=good", "--rolling");
-    update.assertDone();
-    assertThat(update.out())
-        .containsPattern("saw ([1-9]\\d+) requests through HAProxy, of which \\1 failed");
+    PackagedProgram update =
+        machines
+            .host("web1")
+            .startCommand("config", "set", "shop", "app", "database=good", "--rolling");
+    update.awaitErr("batch 2 of 3").awaitErr("requests to shop/web still fail");
+    assertThat(update.out()).containsPattern("batch 1 .* ([1-9]\\d+) of \\1 requests failed");
     assertThat(problems()).noneMatch(one -> one.code() == ProblemCode.INSTANCE_OUTLIER);
     repair();
-    trial.report("reported as critical; no instance was ejected, and the update was published");
+    assertThat(update.status()).as(update.toString()).isZero();
+    trial.report(
+        "reported as critical; no instance was ejected, and the update was published after the recovery");
   }
 }

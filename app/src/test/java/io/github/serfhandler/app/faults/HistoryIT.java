@@ -149,7 +149,7 @@ class HistoryIT {
     private volatile boolean isRunning;
 
     Cluster(int number, @Nullable LoopDisk disk, InjectedFaults faults, Random random)
-        throws IOException {
+        throws IOException, InterruptedException {
       this.disk = disk;
       this.faults = faults;
       this.random = random;

@@ -271,15 +271,19 @@ final class Host {
 
   /** Runs {@code serf-handler ARGS} as an operator types it. */
   Output command(String... args) {
-    PackagedProgram program =
-        programs.start(
-            enclosure
-                .inside()
-                .andThen(
-                    child -> child.environment().put("SERF_HANDLER_CONFIG", settings().toString())),
-            args);
+    PackagedProgram program = startCommand(args);
     Process ignored = program.process().onExit().orTimeout(5, TimeUnit.MINUTES).join();
     return new Output(program.status(), program.out(), program.err());
+  }
+
+  /** Starts {@code serf-handler ARGS} without waiting for its end. */
+  PackagedProgram startCommand(String... args) {
+    return programs.start(
+        enclosure
+            .inside()
+            .andThen(
+                child -> child.environment().put("SERF_HANDLER_CONFIG", settings().toString())),
+        args);
   }
 
   /** Adds a service that runs {@code serf-handler ARGS}. */

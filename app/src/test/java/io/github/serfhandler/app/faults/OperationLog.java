@@ -44,14 +44,15 @@ final class OperationLog {
   private final Map<Register, String> lastReads =
       new TreeMap<>(Comparator.comparing(Register::object).thenComparingInt(Register::field));
 
-  OperationLog(Programs programs, Path folder) {
+  OperationLog(Programs programs, Path folder) throws InterruptedException {
     this.programs = programs;
     this.folder = folder;
     PackagedProgram compiler =
         programs.shell(
             Path.of("src/test/history/checker"),
             "PATH=$PATH:/usr/local/go/bin; go build -buildvcs=false -o '" + folder + "/checker'");
-    assertThat(compiler.status()).as(compiler.toString()).isZero();
+    // The first build also compiles Go's standard library, which takes minutes on a busy machine.
+    assertThat(compiler.awaitStatus()).as(compiler.toString()).isZero();
   }
 
   /** Returns the time to pass as {@code call} when the operation that begins now has ended. */

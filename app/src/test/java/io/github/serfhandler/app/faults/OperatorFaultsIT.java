@@ -188,6 +188,8 @@ class OperatorFaultsIT {
                 .possibly(
                     new Named(
                         ProblemCode.ERROR_RATE_HIGH, "warning lb1: many requests to shop/web.*"))
+                // An earlier test may have changed a key in the last 15 minutes.
+                .possibly(new Named(ProblemCode.FAILED_AFTER_CHANGE, "note .*: shop/web failed .*"))
                 .await();
       } catch (RuntimeException | AssertionError e) {
         e.addSuppressed(new AssertionError(views() + cluster.logs()));
