@@ -108,11 +108,11 @@ public final class LocalCopy {
     Optional<Drift> drift = store.state(key).drift();
     if (drift.equals(Optional.of(Drift.TRYING))) {
       invocation.note(
-          "showing the published %s; this node has staged a newer version in a rolling update; see: %s"
+          "using the published %s; this node has staged a newer version in a rolling update; see: %s"
               .formatted(version, command("status", key)));
     } else if (!version.deleted() && drift.isPresent()) {
       invocation.warn(
-          "the file of %s differs from the published version; showing the published %s; see: %s --file"
+          "the file of %s differs from the published version; using the published %s; see: %s --file"
               .formatted(key, version, command("diff", key)));
     }
     return Optional.of(new Update(key, version, content(key, version), Optional.empty()));

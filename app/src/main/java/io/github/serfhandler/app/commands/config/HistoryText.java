@@ -61,8 +61,8 @@ final class HistoryText {
     if (!gaps.isEmpty()) {
       lines.add(
           (gaps.size() == 1
-                  ? "version %s is not listed: it was rolled back, skipped, or never reached this node"
-                  : "versions %s are not listed: they were rolled back, skipped, or never reached this node")
+                  ? "version %s is not listed: it was rolled back or skipped, had the same content as the next one, or never reached this node"
+                  : "versions %s are not listed: they were rolled back or skipped, had the same content as the next one, or never reached this node")
               .formatted(Names.of(gaps)));
     }
     return lines;

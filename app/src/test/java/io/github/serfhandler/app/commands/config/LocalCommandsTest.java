@@ -179,7 +179,7 @@ class LocalCommandsTest {
     assertThat(run.out()).contains("5433");
     assertThat(run.err())
         .isEqualTo(
-            "serf-handler: warning: the file of shop/db differs from the published version; showing the published version 13; see: serf-handler config diff shop db --file\n");
+            "serf-handler: warning: the file of shop/db differs from the published version; using the published version 13; see: serf-handler config diff shop db --file\n");
   }
 
   @Test
@@ -240,7 +240,7 @@ class LocalCommandsTest {
     apply(Update.of(key, 15, json("{'port': 2}")));
     assertThat(run("history", "shop", "db").err())
         .isEqualTo(
-            "version 14 is not listed: it was rolled back, skipped, or never reached this node\n");
+            "version 14 is not listed: it was rolled back or skipped, had the same content as the next one, or never reached this node\n");
   }
 
   @Test
