@@ -96,7 +96,7 @@ class AgentTest {
       new Agent(settings, workload, connection, state, Timing.DEFAULT, registry -> {}, () -> {})
           .close();
     } finally {
-      state.network().close();
+      close(state);
     }
   }
 
@@ -123,8 +123,7 @@ class AgentTest {
       assertThat(metrics(withEvents, connection, state)).contains("serf_handler_events_");
       assertThat(metrics(withoutEvents, connection, state)).doesNotContain("serf_handler_events_");
     } finally {
-      state.network().close();
-      state.cluster().close();
+      close(state);
     }
   }
 
@@ -145,9 +144,16 @@ class AgentTest {
         assertThat(state.services().isAttached()).isFalse();
       }
     } finally {
-      state.network().close();
-      state.cluster().close();
+      close(state);
     }
+  }
+
+  /** Closes what the daemon closes, so that the history is not written after the test. */
+  private static void close(DaemonState state) {
+    state.network().close();
+    state.services().close();
+    state.cluster().close();
+    state.history().close();
   }
 
   private static Agent start(Settings settings, AgentConnection connection, DaemonState state)
