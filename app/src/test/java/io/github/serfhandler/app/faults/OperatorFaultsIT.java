@@ -188,8 +188,6 @@ class OperatorFaultsIT {
                 .possibly(
                     new Named(
                         ProblemCode.ERROR_RATE_HIGH, "warning lb1: many requests to shop/web.*"))
-                // An earlier test may have changed a key in the last 15 minutes.
-                .possibly(new Named(ProblemCode.FAILED_AFTER_CHANGE, "note .*: shop/web failed .*"))
                 .await();
       } catch (RuntimeException | AssertionError e) {
         e.addSuppressed(new AssertionError(views() + cluster.logs()));
@@ -355,6 +353,8 @@ class OperatorFaultsIT {
                     WEB_SERVERS + ": no answer",
                     "firewall"),
                 failingRequests())
+            // An earlier test may have changed a key in the last 15 minutes.
+            .possibly(new Named(ProblemCode.FAILED_AFTER_CHANGE, "note .*: shop/web failed .*"))
             .and(
                 () -> {
                   String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
