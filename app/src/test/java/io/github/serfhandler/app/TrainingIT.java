@@ -117,6 +117,9 @@ class TrainingIT {
             "--rpc-addr=" + agent().rpcAddr(),
             "--conf-dir=" + folder.resolve("conf"));
     Waiting.until("the first files", () -> assertThat(hosts).isNotEmptyFile());
+    Waiting.until(
+        "the work after the self-test",
+        () -> assertThat(folder.resolve("start")).content().contains("$IncomingRequest "));
     assertThat(agent.signal("TERM").status()).isZero();
     // SelfRestart is loaded only if the signal arrives while a handler runs.
     assertThat(classes("start"))

@@ -48,6 +48,12 @@ final class TrainingRun {
     "config status",
   };
 
+  /** Classes that a daemon loads after its self-test, which passes only with a real Serf agent. */
+  private static final String[] CLASSES_AFTER_SELF_TEST = {
+    "io.github.serfhandler.service.replication.RecordRequests$Pending",
+    "io.github.serfhandler.service.replication.RecordResponses$IncomingRequest",
+  };
+
   /** The longest path of a Unix socket, with a margin. */
   private static final int MAX_SOCKET_BYTES = 90;
 
@@ -61,7 +67,8 @@ final class TrainingRun {
    * agent} (includes {@code etcd}), {@code ports} (the daemon with the API, DNS, the peer port and
    * a service), or {@code commands}.
    */
-  public static void main(String[] args) throws IOException, InterruptedException {
+  public static void main(String[] args)
+      throws IOException, InterruptedException, ClassNotFoundException {
     String command = args[0];
     CannedAgent agent = new CannedAgent(!command.equals("event"));
     agent.start();
@@ -97,6 +104,11 @@ final class TrainingRun {
     if (!command.equals("event")) {
       // The services are fictitious, so do not connect to their ports.
       Files.writeString(settings, "uses: []\n", StandardOpenOption.APPEND);
+    }
+    if (command.equals("agent") || command.equals("ports")) {
+      for (String name : CLASSES_AFTER_SELF_TEST) {
+        Class.forName(name);
+      }
     }
     if (command.equals("agent")) {
       new Thread(
