@@ -74,7 +74,9 @@ fork_flag=-Djdk.lang.Process.launchMechanism=FORK
 # archive as the answer to a query. Unknown options are ignored, for later versions of Java.
 resident_flags() {
   jvm_flags='-XX:+IgnoreUnrecognizedVMOptions -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData'
-  jvm_flags="$jvm_flags -Xlog:disable -Xss256k -XX:ReservedCodeCacheSize=16m $fork_flag"
+  jvm_flags="$jvm_flags -Xlog:disable -XX:ReservedCodeCacheSize=16m $fork_flag"
+  # With pages of 64 KiB, as on some arm64 systems, Java refuses stacks below 448 KiB.
+  jvm_flags="$jvm_flags -Xss512k"
   # The young generation, all of which is in use again and again, grows with the old one.
   jvm_flags="$jvm_flags -Xms6m -XX:NewSize=2m -XX:MaxNewSize=5m"
   # A daemon with ports grows to this size while it starts. Java refuses an initial size above the maximum.

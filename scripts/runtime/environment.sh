@@ -17,13 +17,15 @@ require_linux() {
 
 # With a locale that this machine does not have, and with C as in cron, Java cannot open files whose names are
 # not ASCII. ssh brings such locales along. The command tells all that Java would find.
-[ "${LC_ALL:-}" = C.UTF-8 ] || [ "$(locale charmap 2>&1)" = UTF-8 ] || export LC_ALL=C.UTF-8
+[ "${LC_ALL:-}" = C.UTF-8 ] || [ "$(locale charmap 2>&1)" = UTF-8 ] ||
+  export _SERF_HANDLER_CALLER_LC_ALL="${LC_ALL:-}" LC_ALL=C.UTF-8
 
 # Sets java_home to the newest JDK >= 17, java_version to its number, and java_build to a name of its
-# build that is safe in a path. Sets them to '' and fails if there is none.
+# build that is safe in a path. Sets them to '' and fails if there is none. A runtime that was trimmed with jlink
+# is the last choice if it lacks modules; java_lacks then lists them.
 # $1 is "jdk" (with compiler) or "jre". Every start runs it, so only its last resort starts processes.
 find_java() {
-  java_home='' java_version=0 java_build=''
+  java_home='' java_version=0 java_build='' java_lacks='' java_rank=0
   if [ -n "${SERF_HANDLER_JAVA_HOME:-}" ] && { [ ! -x "$SERF_HANDLER_JAVA_HOME/bin/java" ] || [ ! -r "$SERF_HANDLER_JAVA_HOME/release" ]; }; then
     say "SERF_HANDLER_JAVA_HOME is $SERF_HANDLER_JAVA_HOME, which has no JDK; correct or unset it"
     exit 1
@@ -33,30 +35,48 @@ find_java() {
   for candidate in "${JAVA_HOME:-}" /usr/lib/jvm/* /opt/java/* /usr/local/openjdk*; do
     try_java "$1" "$candidate" || :
   done
-  [ -n "$java_home" ] || search_path try_java_directory "$1" || try_java_of_build "$1" ||
-    search_path try_java_program "$1"
+  [ -z "$java_home" ] || [ -n "$java_lacks" ] || return 0
+  search_path try_java_directory "$1" || try_java_of_build "$1" || search_path try_java_program "$1" ||
+    [ -n "$java_home" ]
 }
 
-# try_java KIND DIRECTORY [MINIMUM]: selects that Java if it is suitable, and newer than the selected one.
+# try_java KIND DIRECTORY [MINIMUM]: selects that Java if it is suitable, and better than the selected one.
 try_java() {
   [ -n "$2" ] && [ -x "$2/bin/java" ] && [ -r "$2/release" ] || return 1
   [ "$1" = jre ] || [ -x "$2/bin/javac" ] || return 1
   # A Debian package that is unpacked but not configured has a dangling link here, and cannot start.
   [ ! -L "$2/lib/jvm.cfg" ] || [ -e "$2/lib/jvm.cfg" ] || return 1
-  number='' build=''
+  number='' build='' lacks=''
   while IFS= read -r line || [ -n "$line" ]; do
     case $line in
-      IMPLEMENTOR=* | JAVA_RUNTIME_VERSION=*) build=$build-${line#*=} ;;
+      IMPLEMENTOR=* | JAVA_RUNTIME_VERSION=*) [ -n "$number" ] || build=$build-${line#*=} ;;
       JAVA_VERSION=*)
         number=${line#*\"}
         number=${number%%[!0-9]*}
-        break
+        [ $((${number:-0} + 1000)) -gt "$java_rank" ] || return 1 # Saves reading the long list of modules.
         ;;
+      MODULES=*) find_lacking_modules "$line" && break ;;
     esac
   done <"$2/release"
-  [ "${number:-0}" -ge "${3:-17}" ] && [ "$number" -gt "$java_version" ] || return 1
-  java_home=$2 java_version=$number
+  [ "${number:-0}" -ge "${3:-17}" ] || return 1
+  rank=$number
+  [ -n "$lacks" ] || rank=$((rank + 1000))
+  [ "$rank" -gt "$java_rank" ] || return 1
+  java_home=$2 java_version=$number java_lacks=$lacks java_rank=$rank
   name_build
+}
+
+# Sets lacks to the modules that serf-handler needs, and that the line MODULES="..." of a file "release" omits.
+find_lacking_modules() {
+  needed='java.logging java.management java.naming java.net.http jdk.net jdk.unsupported'
+  # Since Java 22, java.base has the elliptic curves.
+  [ "${number:-0}" -ge 22 ] || needed="$needed jdk.crypto.ec"
+  for module in $needed; do
+    case $1 in
+      *[\"\ ]"$module"[\"\ ]*) ;;
+      *) lacks=${lacks:+$lacks }$module ;;
+    esac
+  done
 }
 
 # search_path FUNCTION KIND: calls the function for each absolute directory of the PATH with a java, until it succeeds.
@@ -92,7 +112,7 @@ explain_java() {
   [ -n "${JAVA_HOME:-}" ] && [ -z "${SERF_HANDLER_JAVA_HOME:-}${java_is_explained:-}" ] &&
     [ ! "$JAVA_HOME" -ef "$java_home" ] || return 0
   java_is_explained=yes
-  say "using Java $java_version in $java_home, the newest one found, instead of JAVA_HOME ($JAVA_HOME); to select a JDK 17 or newer, set SERF_HANDLER_JAVA_HOME"
+  say "using Java $java_version in $java_home, the newest complete one found, instead of JAVA_HOME ($JAVA_HOME); to select a JDK 17 or newer, set SERF_HANDLER_JAVA_HOME"
 }
 
 # Sets java_build from $build, for example `-"Debian"-"17.0.15+6"`, without characters that are unsafe in a path.

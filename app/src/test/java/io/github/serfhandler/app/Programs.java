@@ -54,7 +54,7 @@ public final class Programs
           "-XX:-UsePerfData",
           "-Xlog:disable",
           "-Xmx64m",
-          "-Xss256k",
+          "-Xss512k",
           "-Dserf-handler.ignore-dev-clusters=true",
           // A class data archive that is mapped at its original address needs no relocation.
           "-XX:+UnlockDiagnosticVMOptions",

@@ -291,6 +291,7 @@ public class ProgramRunner {
         .ifPresent(builder::directory);
     Map<String, String> own = program.environment();
     Map<String, String> environment = builder.environment();
+    CallerEnvironment.restoreExceptLocale(environment);
     boolean handlesEvent = own.containsKey("SERF_EVENT");
     boolean hasWatchdog = environment.containsKey("WATCHDOG_USEC");
     Iterator<String> names = environment.keySet().iterator();

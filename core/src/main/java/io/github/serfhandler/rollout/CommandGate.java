@@ -2,6 +2,7 @@ package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.exec.CallerEnvironment;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -53,7 +54,8 @@ final class CommandGate implements AutoCloseable {
     }
     if (mayStart && (run == null || run.batch != rollout.batch())) {
       close();
-      Program program = Program.of(options.verify(), options.timeout());
+      Program program =
+          Program.of(options.verify(), options.timeout()).with(CallerEnvironment.variables());
       run = start(rollout.batch(), program.with(environment(update, rollout, members)));
     }
     if (run == null || run.batch != rollout.batch() || !run.result.isDone()) {

@@ -30,6 +30,9 @@ record ServicesDir(
     List<LocalService> services,
     List<String> problems,
     List<String> warnings) {
+  /** Maximum size of all files together, in characters. Parsing takes many times that memory. */
+  private static final int MAX_TOTAL = 4 * ConsulFile.MAX_BYTES;
+
   /** Matches the start of a definition in HCL, JSON or YAML, even in a template. */
   private static final Pattern DEFINITION =
       Pattern.compile("(?im)(?:^[ \t]*+|\")(?:service|check)s?\"?\\s*+(?:[:{]|=\\s*+[\\[{])");
@@ -45,8 +48,9 @@ record ServicesDir(
     Map<String, String> texts = new TreeMap<>();
     List<String> problems = new ArrayList<>();
     List<String> warnings = new ArrayList<>();
-    try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.sorted().toList()) {
+    int total = 0;
+    try {
+      for (Path file : smallestFirst(directory)) {
         if (!ConsulFile.hasExtension(file.toString())) {
           if (seemsToDefine(file)) {
             warnings.add(
@@ -59,7 +63,15 @@ record ServicesDir(
           Optional<String> writer =
               isTrusted ? Optional.empty() : FilePermissions.otherWriter(file);
           if (writer.isEmpty()) {
-            texts.put(file.toString(), SmallFile.read(file, ConsulFile.MAX_BYTES));
+            String text = SmallFile.read(file, ConsulFile.MAX_BYTES);
+            if (total + text.length() > MAX_TOTAL) {
+              problems.add(
+                  "%s is not read, because the files exceed 4 MiB together; move large files that define no services elsewhere"
+                      .formatted(SafeText.escape(file.toString())));
+            } else {
+              total += text.length();
+              texts.put(file.toString(), text);
+            }
           } else if (!hasOnlySettings(file)) {
             problems.add(
                 "refusing to use these services as root: %s; copy the files to a directory that only root can write"
@@ -77,6 +89,18 @@ record ServicesDir(
     problems.addAll(found.problems());
     warnings.addAll(found.warnings());
     return new ServicesDir(texts, found.services(), problems, warnings);
+  }
+
+  /** Lists a directory in such an order that misplaced data cannot crowd out the definitions. */
+  private static List<Path> smallestFirst(Path directory) throws IOException {
+    Map<Path, Long> sizes = new TreeMap<>();
+    try (Stream<Path> files = Files.list(directory)) {
+      files.forEach(file -> sizes.put(file, file.toFile().length()));
+    }
+    return sizes.entrySet().stream()
+        .sorted(Map.Entry.comparingByValue())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /** Returns whether an HCL file defines nothing, like the one that Consul's package installs. */

@@ -64,6 +64,19 @@ class ServicesDirTest {
   }
 
   @Test
+  void refusesTheLargestFilesIfAllTogetherAreTooLarge() throws IOException {
+    for (int i = 0; i < 12; i++) {
+      write("data" + i + ".json", "{\"rows\": \"" + "x".repeat(1_000_000) + "\"}");
+    }
+    write("web.hcl", "service { name = \"web\" port = 80 }");
+    Settings settings = load();
+    assertThat(settings.value(SettingsTable.SERVICES)).hasToString("[web:80]");
+    assertThat(settings.failures())
+        .hasSize(8)
+        .allMatch(line -> line.matches(".*/data\\d+.json is not read, .* exceed 4 MiB .*"));
+  }
+
+  @Test
   void reportsAnHclFileThatCannotBeRead() throws IOException {
     Files.createSymbolicLink(folder.resolve("web.hcl"), folder.resolve("missing"));
     assertThat(load().failures()).singleElement().asString().contains("web.hcl");

@@ -375,7 +375,10 @@ public final class CheckRunner implements Closeable {
     /** Starts connecting to the resolved addresses. If there are none, the check cannot run. */
     void connect(List<InetAddress> found) {
       lookup = null;
-      if (found.isEmpty()) {
+      if (found.isEmpty() && isRedirected) {
+        end(CheckResult.problem(explain("cannot resolve its host name; check another URL")));
+        return;
+      } else if (found.isEmpty()) {
         end(
             CheckResult.problem(
                 "cannot resolve the host name in %s; use an IP address, or fix name resolution"
@@ -517,13 +520,20 @@ public final class CheckRunner implements Closeable {
       }
     }
 
+    private String explain(String reason) {
+      return CheckSecrets.hide(spec, probe.explain(reason));
+    }
+
     private void fail(String reason) {
       end(new Verdict(HealthStatus.CRITICAL, reason), CheckResult.Cause.OTHER);
     }
 
     private void end(Verdict verdict, CheckResult.Cause cause) {
-      CheckResult result =
-          new CheckResult(verdict.status(), CheckSecrets.hide(spec, verdict.text()), "", cause);
+      String text =
+          verdict.status() == HealthStatus.PASSING
+              ? CheckSecrets.hide(spec, verdict.text())
+              : explain(verdict.text());
+      CheckResult result = new CheckResult(verdict.status(), text, "", cause);
       if (loopbackResult != null) {
         end(loopbackResult); // At the advertised address, only a refused connection fails the
         // check.

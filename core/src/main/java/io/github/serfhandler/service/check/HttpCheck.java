@@ -269,6 +269,19 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
   }
 
+  /** Names the redirect, because the user knows only the first URL. */
+  @Override
+  public String explain(String reason) {
+    if (redirects == 0) {
+      return reason;
+    }
+    String text =
+        "redirected to %s: %s".formatted(CheckSecrets.withoutSecrets(uri.toString()), reason);
+    return isEncrypted(uri)
+        ? text + "; if the application forces HTTPS, send the header X-Forwarded-Proto: https"
+        : text;
+  }
+
   /** Maps a final response, after all redirects, to a health status. */
   static HealthStatus status(String text) {
     int status = Response.of(text).status();

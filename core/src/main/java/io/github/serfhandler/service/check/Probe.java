@@ -83,6 +83,11 @@ public interface Probe {
     return Optional.empty();
   }
 
+  /** Returns the reason for a failure of this probe, with what led to the probe. */
+  default String explain(String reason) {
+    return reason;
+  }
+
   /** Returns a probe that tests whether the same server also listens at another address. */
   default Probe listening(InetSocketAddress other) {
     return new TcpCheck(other);

@@ -473,18 +473,39 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                     .fix("list the affected services: serf-handler checks")));
     found.addAll(warnings.unstableChecks());
     warningNote(services, scheduler.clock().instant()).ifPresent(found::add);
+    nodeCheckNote(services, scheduler.clock().instant()).ifPresent(found::add);
     return found;
+  }
+
+  /**
+   * Returns a note on the node's own checks that keep warning. It includes the failed ones if the
+   * node has no service whose state would show them.
+   */
+  static Optional<Problem> nodeCheckNote(LocalServices services, Instant now) {
+    List<String> reports = new ArrayList<>();
+    for (CheckState one : services.nodeChecks()) {
+      boolean isUnseenFailure = one.status() == HealthStatus.CRITICAL && services.size() == 0;
+      if ((one.status() == HealthStatus.WARNING || isUnseenFailure) && hasLasted(one, now)) {
+        reports.add("%s (%s)".formatted(one.check().id(), one.status().word()));
+      }
+    }
+    Problem note =
+        Problem.note(ProblemCode.CHECK_WARNING, "a check of the node does not pass")
+            .because(Names.of(reports))
+            .fix("see its output on that node: serf-handler checks");
+    return reports.isEmpty() ? Optional.empty() : Optional.of(note);
+  }
+
+  private static boolean hasLasted(CheckState check, Instant now) {
+    Duration remaining = Duration.between(now, check.since().plus(LASTING_WARNING));
+    return Reactions.isDue(TimeUnit.NANOSECONDS.convert(remaining));
   }
 
   /** Returns one note for all lasting warnings, because a status response has little room. */
   static Optional<Problem> warningNote(LocalServices services, Instant now) {
     Map<String, String> remedies = new TreeMap<>();
     for (CheckState one : services.checks()) {
-      boolean lasts =
-          one.status() == HealthStatus.WARNING
-              && Reactions.isDue(
-                  TimeUnit.NANOSECONDS.convert(
-                      Duration.between(now, one.since().plus(LASTING_WARNING))));
+      boolean lasts = one.status() == HealthStatus.WARNING && hasLasted(one, now);
       ServiceState state = lasts ? services.service(one.serviceId()).orElse(null) : null;
       if (state != null && !state.drained() && state.status() == HealthStatus.WARNING) {
         String remedy = CheckLog.remedy(state.service(), one.check().kind());

@@ -9,6 +9,7 @@ import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.RawServer;
 import io.github.serfhandler.testkit.Certificates;
+import io.github.serfhandler.testkit.FreePort;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -145,7 +146,8 @@ class CheckRunnerIT {
     try (RawServer target = new RawServer(RawServer.status("200 OK"));
         RawServer server = new RawServer(redirect)) {
       assertThat(run(CheckKind.HTTP, "http://" + server.endpoint() + "/x/").output())
-          .isEqualTo("more than 5 redirects");
+          .isEqualTo(
+              "redirected to http://%s/x/a/a/a/a/a/b: more than 5 redirects", server.endpoint());
       assertThat(server.path()).isEqualTo("/x/a/a/a/a/a/b");
       server.answer(
           RawServer.text("HTTP/1.1 301 a\r\nlocation: http://" + target.endpoint() + "/y\r\n\r\n"));
@@ -155,6 +157,23 @@ class CheckRunnerIT {
       server.answer(RawServer.text("HTTP/1.1 301 a\r\nLocation: file:///etc/passwd\r\n\r\n"));
       assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).output())
           .startsWith("redirect to \"file:///etc/passwd\" is not a URL");
+    }
+  }
+
+  @Test
+  void namesTheRedirectThatLedToAFailure() throws Exception {
+    String moved = "HTTP/1.1 301 a\r\nLocation: %s://%s/login?ticket=abc\r\n\r\n";
+    try (RawServer broken = new RawServer(RawServer.status("500 Error"));
+        RawServer server =
+            new RawServer(RawServer.text(moved.formatted("http", broken.endpoint())))) {
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).output())
+          .isEqualTo("redirected to http://%s/login: 500 Error", broken.endpoint());
+
+      String closed = "127.0.0.1:" + FreePort.find();
+      server.answer(RawServer.text(moved.formatted("https", closed)));
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).output())
+          .startsWith("redirected to https://" + closed + "/login: Connection refused")
+          .endsWith("send the header X-Forwarded-Proto: https");
     }
   }
 

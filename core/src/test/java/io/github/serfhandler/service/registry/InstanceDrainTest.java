@@ -142,6 +142,27 @@ class InstanceDrainTest {
   }
 
   @Test
+  void notesANodeCheckThatNoServiceWouldShow() {
+    registrar.addCheck("", service("disk", "unused", 1).checks().get(0), Owner.TRUSTED);
+    assertThat(nodeCheckNote(HealthStatus.PASSING, 31)).isEmpty();
+    assertThat(nodeCheckNote(HealthStatus.CRITICAL, 31)).contains("service:disk (critical)");
+
+    registrar.register(service("a", "web", 80), Owner.TRUSTED);
+    assertThat(nodeCheckNote(HealthStatus.CRITICAL, 31)).as("the service shows it").isEmpty();
+    assertThat(nodeCheckNote(HealthStatus.WARNING, 29)).isEmpty();
+    assertThat(nodeCheckNote(HealthStatus.WARNING, 31))
+        .contains("a check of the node does not pass", "service:disk (warning)")
+        .doesNotContain("secret");
+  }
+
+  /** Reports a status for the node's check, and returns the note after so many seconds. */
+  private String nodeCheckNote(HealthStatus status, int seconds) {
+    assertThat(registrar.report("service:disk", status, "secret", Owner.TRUSTED)).isTrue();
+    Instant now = services.nodeChecks().get(0).since().plusSeconds(seconds);
+    return ServiceMonitor.nodeCheckNote(services, now).map(Problem::toString).orElse("");
+  }
+
+  @Test
   void bothProtocolsStayDrainedAtNewPorts() {
     run("n1:a:53", "dns", 53);
     run("n1:a:53:udp", "dns", 53);

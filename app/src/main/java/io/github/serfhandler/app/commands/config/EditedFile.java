@@ -6,6 +6,7 @@ import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.exec.CallerEnvironment;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -74,11 +75,10 @@ final class EditedFile implements AutoCloseable {
     int status;
     try {
       // Run it through the shell, as git and crontab do, so that EDITOR can include options.
-      status =
-          new ProcessBuilder("/bin/sh", "-c", editor + " \"$@\"", editor, file.toString())
-              .inheritIO()
-              .start()
-              .waitFor();
+      ProcessBuilder shell =
+          new ProcessBuilder("/bin/sh", "-c", editor + " \"$@\"", editor, file.toString());
+      CallerEnvironment.restoreExceptLocale(shell.environment());
+      status = shell.inheritIO().start().waitFor();
     } finally {
       restoreInterrupt.run();
     }

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +37,8 @@ class RollingPublicationIT {
   @TempDir Path folder;
 
   private final FakeProductNodes cluster = new FakeProductNodes();
+
+  private final Map<String, String> variables = new HashMap<>();
 
   @BeforeEach
   void publishFirst() {
@@ -68,7 +71,8 @@ class RollingPublicationIT {
     arguments.addAll(List.of(options));
     arguments.add(cluster.option());
     arguments.add("--conf-dir=" + folder);
-    return programs.start(arguments.toArray(String[]::new));
+    return programs.start(
+        child -> child.environment().putAll(variables), arguments.toArray(String[]::new));
   }
 
   @Test
@@ -214,6 +218,17 @@ class RollingPublicationIT {
     PackagedProgram program = rolledBack("--verify=tail -f /dev/null", "--timeout=1s");
     assertThat(program.out()).contains("failed: the verification command timed out after 1 s");
     cluster.assertNoEvent();
+  }
+
+  @Test
+  void theVerificationCommandGetsTheVariablesThatTheLauncherHasSaved() throws IOException {
+    variables.put("_SERF_HANDLER_CALLER_CLASSPATH", "smoke.jar");
+    variables.put("_SERF_HANDLER_CALLER_LC_ALL", "C");
+    Path seen = folder.resolve("seen");
+    assertThat(publish("{}", "--verify=env >" + seen).status()).isZero();
+    assertThat(Files.readAllLines(seen))
+        .contains("CLASSPATH=smoke.jar", "LC_ALL=C")
+        .noneMatch(line -> line.startsWith("_SERF_HANDLER_CALLER_"));
   }
 
   @Test
