@@ -69,7 +69,11 @@ maven_tests() {
     rm -rf "$module"/target/*-reports
     order_tests "$module"
   done
-  [ ! "$is_partial" ] || set -- "$@" -Dmaven.compiler.useIncrementalCompilation=false
+  if [ "$is_partial" ]; then
+    set -- "$@" -Dmaven.compiler.useIncrementalCompilation=false
+    # Maven would repeat an earlier failure of a module that these depend on.
+    rm -f ./*/target/failsafe-reports/failsafe-summary.xml
+  fi
   status=0
   maven "$@" -pl "$modules" -am -Dquick -Dunit.forks="$forks" -Dintegration.forks="$forks" \
     -Dfaults.skip="$(faults_skip)" -Dmaven.test.failure.ignore \

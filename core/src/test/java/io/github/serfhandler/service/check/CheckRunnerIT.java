@@ -167,7 +167,7 @@ class CheckRunnerIT {
         RawServer server =
             new RawServer(RawServer.text(moved.formatted("http", broken.endpoint())))) {
       assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).output())
-          .isEqualTo("redirected to http://%s/login: 500 Error", broken.endpoint());
+          .isEqualTo("redirected to http://%s/login: 500 Error: ok", broken.endpoint());
 
       String closed = "127.0.0.1:" + FreePort.find();
       server.answer(RawServer.text(moved.formatted("https", closed)));
