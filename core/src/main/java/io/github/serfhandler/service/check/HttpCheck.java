@@ -278,7 +278,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     String text =
         "redirected to %s: %s".formatted(CheckSecrets.withoutSecrets(uri.toString()), reason);
     return isEncrypted(uri)
-        ? text + "; if the application forces HTTPS, send the header X-Forwarded-Proto: https"
+        ? text + "; try the header X-Forwarded-Proto: https"
         : text;
   }
 

@@ -173,7 +173,7 @@ class CheckRunnerIT {
       server.answer(RawServer.text(moved.formatted("https", closed)));
       assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).output())
           .startsWith("redirected to https://" + closed + "/login: Connection refused")
-          .endsWith("send the header X-Forwarded-Proto: https");
+          .endsWith("try the header X-Forwarded-Proto: https");
     }
   }
 
