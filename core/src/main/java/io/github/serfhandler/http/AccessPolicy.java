@@ -51,6 +51,7 @@ public final class AccessPolicy {
   private final boolean hasToken;
   private volatile boolean isRestricted;
   private volatile boolean isDevelopment;
+  private volatile boolean admitsLocalClients;
   private volatile List<IpNetwork> networks = List.of();
   private volatile Consumer<Rejection> listener = rejection -> {};
 
@@ -60,6 +61,10 @@ public final class AccessPolicy {
 
   void requireTokenForOthers() {
     isRestricted = !isDevelopment;
+  }
+
+  void admitLocalClients() {
+    admitsLocalClients = true;
   }
 
   void openForDevelopment() {
@@ -82,7 +87,7 @@ public final class AccessPolicy {
 
   /** Rejects a request at the Unix socket that lacks the token. No web page can send one there. */
   void checkSocket(Scope scope, Sender sender) {
-    if (hasToken && !sender.allowed() && scope != Scope.OPEN) {
+    if (hasToken && !admitsLocalClients && !sender.allowed() && scope != Scope.OPEN) {
       throw new HttpException(403, tokenRequired());
     }
   }
@@ -110,7 +115,8 @@ public final class AccessPolicy {
     if (isPublic && isListed(client)) {
       return isBrowser(request) ? hostProblem(request, /* allowsInternal= */ true) : null;
     }
-    if (hasToken || (isRestricted && !isLocal)) {
+    boolean isAdmitted = admitsLocalClients && isOnThisMachine(request, client);
+    if ((hasToken && !isAdmitted) || (isRestricted && !isLocal)) {
       return tokenRequired() + (isPublic ? ", unless the client is in api.client_networks" : "");
     }
     return hostProblem(request, /* allowsInternal= */ isDevelopment);

@@ -259,6 +259,11 @@ public final class HttpServer implements AutoCloseable {
     access.requireTokenForOthers();
   }
 
+  /** Lets clients on this machine do without the token what they could do if none were set. */
+  public void admitLocalClients() {
+    access.admitLocalClients();
+  }
+
   /** Sets the client networks of the {@link AccessPolicy}. Call it before {@link #start}. */
   public void clientNetworks(List<IpNetwork> networks, Consumer<Rejection> onRejection) {
     access.clientNetworks(networks, onRejection);

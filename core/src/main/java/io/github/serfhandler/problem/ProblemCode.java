@@ -162,7 +162,8 @@ public enum ProblemCode {
   PROTOCOL_MISMATCH(147, Kind.SERVICE),
   ERROR_RATE_HIGH(148, Kind.SERVICE),
   CONFIG_NOT_COMPARED(149, Kind.CONFIG),
-  API_CLIENT_REJECTED(150, Kind.MACHINE);
+  API_CLIENT_REJECTED(150, Kind.MACHINE),
+  API_UNSUPPORTED(151, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * {@code dns setup}: prints the configuration that makes this machine's resolver forward the
@@ -29,6 +30,15 @@ final class DnsSetupCommand {
   /** Matches a {@code resolv.conf} line with one of systemd-resolved's stub addresses. */
   private static final Pattern RESOLVED_ADDRESS =
       Pattern.compile("(?m)^\\s*nameserver\\s+127\\.0\\.0\\.5[34]\\s*$");
+
+  /** Matches a line of systemd-resolved's settings that adds a global server. */
+  private static final Pattern GLOBAL_SERVER = Pattern.compile("(?m)^[ \\t]*DNS[ \\t]*=[ \\t]*\\S");
+
+  /**
+   * systemd-resolved treats all global servers as equal, and accepts another server's response that
+   * a name does not exist. Only a link can have its own server for a domain.
+   */
+  private static final String RESOLVED_LINK = "systemd-resolved with a link";
 
   private static final InetSocketAddress DEFAULT_LISTEN =
       InetSocketAddress.createUnresolved("127.0.0.1", 8600);
@@ -60,19 +70,17 @@ final class DnsSetupCommand {
           "the DNS server of serf-handler is disabled; enable it with: dns.listen: 127.0.0.1:8600");
     }
     String domain = settings.value(SettingsTable.DNS_DOMAIN);
-    invocation.out().print(text(resolver, listen.orElse(DEFAULT_LISTEN), domain));
+    boolean needsLink = resolver.equals(RESOLVED) && hasGlobalServer(Path.of("/"));
+    invocation
+        .out()
+        .print(text(needsLink ? RESOLVED_LINK : resolver, listen.orElse(DEFAULT_LISTEN), domain));
     return ExitStatus.DONE;
   }
 
   /** Detects the resolver in use from the files under {@code root}. */
   static Optional<String> find(Path root) {
-    try {
-      String file = Files.readString(root.resolve("etc/resolv.conf"), StandardCharsets.ISO_8859_1);
-      if (RESOLVED_ADDRESS.matcher(file).find()) {
-        return Optional.of(RESOLVED);
-      }
-    } catch (IOException e) {
-      // Without resolv.conf, programs query 127.0.0.1.
+    if (contains(root.resolve("etc/resolv.conf"), RESOLVED_ADDRESS)) {
+      return Optional.of(RESOLVED);
     }
     if (Files.isDirectory(root.resolve("etc/unbound"))) {
       return Optional.of(UNBOUND);
@@ -80,6 +88,29 @@ final class DnsSetupCommand {
     return Files.isDirectory(root.resolve("etc/dnsmasq.d"))
         ? Optional.of(DNSMASQ)
         : Optional.empty();
+  }
+
+  /** Returns whether the settings of systemd-resolved name a server other than serf-handler. */
+  static boolean hasGlobalServer(Path root) {
+    Path file = root.resolve("etc/systemd/resolved.conf");
+    if (contains(file, GLOBAL_SERVER)) {
+      return true;
+    }
+    try (Stream<Path> dropIns = Files.list(Path.of(file + ".d"))) {
+      return dropIns
+          .filter(one -> one.toString().endsWith(".conf") && !one.endsWith("serf-handler.conf"))
+          .anyMatch(one -> contains(one, GLOBAL_SERVER));
+    } catch (IOException e) {
+      return false; // There are no drop-ins.
+    }
+  }
+
+  private static boolean contains(Path file, Pattern line) {
+    try {
+      return line.matcher(Files.readString(file, StandardCharsets.ISO_8859_1)).find();
+    } catch (IOException e) {
+      return false; // Each of these files is optional.
+    }
   }
 
   /** Returns the configuration file of a resolver. */
@@ -100,6 +131,31 @@ final class DnsSetupCommand {
           [Resolve]
           DNS=%s
           Domains=~%s
+          """
+              .formatted(url, domain);
+      case RESOLVED_LINK ->
+          """
+          # File: /etc/systemd/system/serf-dns.service
+          # Then run: systemctl enable --now serf-dns
+          # systemd-resolved has a global DNS server, so the domain %2$s needs a link of its own.
+          # If /etc/systemd/resolved.conf.d/serf-handler.conf exists, remove it.
+          [Unit]
+          Description=Forwarding of the domain %2$s to serf-handler
+          After=systemd-resolved.service
+          PartOf=systemd-resolved.service
+
+          [Service]
+          Type=oneshot
+          RemainAfterExit=yes
+          ExecStart=ip link add serf-dns type bridge
+          ExecStart=ip address add 169.254.86.1/32 dev serf-dns scope global
+          ExecStart=ip link set serf-dns up
+          ExecStart=resolvectl dns serf-dns %1$s
+          ExecStart=resolvectl domain serf-dns ~%2$s
+          ExecStopPost=-ip link delete serf-dns
+
+          [Install]
+          WantedBy=systemd-resolved.service
           """
               .formatted(url, domain);
       case DNSMASQ ->

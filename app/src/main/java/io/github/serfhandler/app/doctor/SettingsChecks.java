@@ -187,7 +187,8 @@ final class SettingsChecks {
   /** Reports what any local user can do through the API if it requires no token. */
   private static void openApi(Settings settings, Findings found) {
     if (settings.get(SettingsTable.API_LISTEN).isEmpty()
-        || settings.get(SettingsTable.API_TOKEN).isPresent()
+        || (settings.get(SettingsTable.API_TOKEN).isPresent()
+            && !settings.value(SettingsTable.API_LOCAL_WITHOUT_TOKEN))
         || DaemonlessNode.isRecognised(settings)) {
       return;
     }
@@ -207,7 +208,9 @@ final class SettingsChecks {
       found.warn(
           "api token",
           finding + "; a signing key does not protect these registrations",
-          "to restrict access, write a token to a file and set api.token_file");
+          settings.get(SettingsTable.API_TOKEN).isPresent()
+              ? "to restrict access, set api.local_without_token: off"
+              : "to restrict access, write a token to a file and set api.token_file");
     } else {
       found.ok("api token", finding);
     }

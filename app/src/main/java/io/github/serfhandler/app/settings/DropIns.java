@@ -97,6 +97,21 @@ public final class DropIns {
     }
   }
 
+  /** Warns if the services of one file replace those of another, as users expect a sum. */
+  static List<String> warnings(Map<Setting<?>, Value> own, Map<Setting<?>, Value> values) {
+    Value earlier = values.get(SettingsTable.SERVICES);
+    Value later = own.get(SettingsTable.SERVICES);
+    if (earlier == null
+        || later == null
+        || List.of().equals(earlier.value())
+        || earlier.text().equals(later.text())) {
+      return List.of();
+    }
+    return List.of(
+        "%s: services is ignored, because %s sets it too; list all services in one file, or use services_dir"
+            .formatted(earlier.origin(), later.origin()));
+  }
+
   private static Value combine(Value first, Value second) {
     if (!(second.value() instanceof List<?> more) || more.isEmpty()) {
       return first;

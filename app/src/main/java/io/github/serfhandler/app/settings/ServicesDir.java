@@ -38,7 +38,8 @@ record ServicesDir(
       Pattern.compile("(?im)(?:^[ \t]*+|\")(?:service|check)s?\"?\\s*+(?:[:{]|=\\s*+[\\[{])");
 
   /**
-   * Reads the service definitions in a directory.
+   * Reads the service definitions in a directory, or in one file with any name. Tools such as
+   * Ansible validate a temporary file before they install it.
    *
    * @param configured the services from the settings
    * @param isTrusted whether to accept files that other users can write, although their checks may
@@ -50,8 +51,9 @@ record ServicesDir(
     List<String> warnings = new ArrayList<>();
     int total = 0;
     try {
-      for (Path file : smallestFirst(directory)) {
-        if (!ConsulFile.hasExtension(file.toString())) {
+      boolean isOneFile = Files.isRegularFile(directory);
+      for (Path file : isOneFile ? List.of(directory) : smallestFirst(directory)) {
+        if (!isOneFile && !ConsulFile.hasExtension(file.toString())) {
           if (seemsToDefine(file)) {
             warnings.add(
                 "%s is ignored, but seems to define services or checks; only .json and .hcl files directly in services_dir are read"

@@ -246,6 +246,7 @@ public final class SettingsLoader {
     for (Map.Entry<Path, String> text : files.texts.entrySet()) {
       fileValues.clear();
       parseFile(text.getKey(), text.getValue());
+      warnings.addAll(DropIns.warnings(fileValues, values));
       DropIns.apply(fileValues, values);
     }
     return isUsable;

@@ -267,6 +267,10 @@ public final class SettingsTable {
   public static final Setting<Path> API_TOKEN_FILE =
       setting("api.token_file", path("FILE"), null).help("file containing the HTTP API token");
 
+  public static final Setting<Boolean> API_LOCAL_WITHOUT_TOKEN =
+      setting("api.local_without_token", onOff(), "off")
+          .help("let clients on this machine read and register without the API token");
+
   public static final Setting<Path> API_CERT_FILE =
       setting("api.cert_file", path("FILE"), null)
           .help("TLS certificate of the HTTP API (PEM); enables HTTPS");

@@ -112,6 +112,7 @@ _serf_handler() {
 |agent|doctor|;--api-client-networks=;
 |agent|doctor|;--api-token=;
 |agent|doctor|;--api-token-file=;FILE
+|agent|doctor|;--api-local-without-token=;on off
 |agent|ui|doctor|;--api-cert-file=;FILE
 |agent|doctor|;--api-key-file=;FILE
 |agent|doctor|;--api-names=;plain joined

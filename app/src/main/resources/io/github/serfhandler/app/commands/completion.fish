@@ -105,6 +105,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-allow
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-client-networks -x -d 'networks that may read the catalog without a token, and register with it'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-token -x -d 'token that HTTP API clients must send; prefer --api-token-file'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-token-file -r -F -d 'file containing the HTTP API token'
+complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-local-without-token -x -a 'on off' -d 'let clients on this machine read and register without the API token (default off)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "ui" "doctor"' -l api-cert-file -r -F -d 'TLS certificate of the HTTP API (PEM); enables HTTPS'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-key-file -r -F -d 'TLS private key of the HTTP API (unencrypted PEM)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l api-names -x -a 'plain joined' -d 'form of service names in the HTTP API; joined uses PRODUCT-SERVICE (default plain)'

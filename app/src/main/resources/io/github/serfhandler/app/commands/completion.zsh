@@ -188,6 +188,8 @@ _serf-handler() {
     flags+=('*--api-token=[token that HTTP API clients must send; prefer --api-token-file]:KEY:()')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-token-file=[file containing the HTTP API token]:FILE:_files')
+  [[ $command == ('agent'|'doctor') ]] &&
+    flags+=('*--api-local-without-token=[let clients on this machine read and register without the API token (default off)]:on|off:(on off)')
   [[ $command == ('agent'|'ui'|'doctor') ]] &&
     flags+=('*--api-cert-file=[TLS certificate of the HTTP API (PEM); enables HTTPS]:FILE:_files')
   [[ $command == ('agent'|'doctor') ]] &&

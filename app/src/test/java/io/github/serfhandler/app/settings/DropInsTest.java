@@ -58,6 +58,19 @@ class DropInsTest {
   }
 
   @Test
+  void warnsOfServicesThatAnotherFileReplaces() throws IOException {
+    Files.writeString(file, "conf_dir: a\n");
+    Path api = dropIn("api.yml", "services: [{name: api, port: 81}]\n");
+    assertThat(load().warnings()).isEmpty();
+    Path web = dropIn("web.yml", "services: [{name: web, port: 80}]\n");
+    assertThat(load().value(SettingsTable.SERVICES)).hasToString("[web:80]");
+    assertThat(load().warnings())
+        .singleElement()
+        .asString()
+        .startsWith(api + ":1: services is ignored, because " + web + ":1 sets it too");
+  }
+
+  @Test
   void combinesGeneratedFiles() throws IOException {
     Files.writeString(file, "files.render: [nginx]\n");
     Path other = dropIn("a.yml", "files.render: [haproxy]\n");

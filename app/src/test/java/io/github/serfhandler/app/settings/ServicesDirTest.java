@@ -76,6 +76,24 @@ class ServicesDirTest {
         .allMatch(line -> line.matches(".*/data\\d+.json is not read, .* exceed 4 MiB .*"));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          .source.json | {"service": {"name": "web", "port": 80}}
+          source | {"service": {"name": "web", "port": 80}}
+          source | service { name = "web" port = 80 }
+          """)
+  void validatesOneTemporaryFile(String name, String text) throws IOException {
+    Map<String, String> flags = Map.of("--services-dir", write(name, text).toString());
+    Settings valid = SettingsLoader.load(Map.of(), flags);
+    assertThat(valid.failures()).isEmpty();
+    assertThat(valid.value(SettingsTable.SERVICES)).hasToString("[web:80]");
+    write(name, text.replace("port", "prot"));
+    assertThat(valid.reload().failures()).singleElement().asString().contains("prot: unknown key");
+  }
+
   @Test
   void reportsAnHclFileThatCannotBeRead() throws IOException {
     Files.createSymbolicLink(folder.resolve("web.hcl"), folder.resolve("missing"));

@@ -117,6 +117,32 @@ class ClientNetworksIT {
   }
 
   @Test
+  void localClientsCanKeepTheirPermissionsWhenATokenIsSet() throws IOException {
+    start(NETWORKS + "api.token: secret\napi.local_without_token: on\n");
+    String write = "v1/kv/shop/a -X PUT -d 1";
+    for (String local : List.of(LOOPBACK, SERVER)) {
+      assertStatus(200, local, List.of(NODES, REGISTER_WEB, HEARTBEAT, "v1/agent/checks"));
+      assertStatus(403, local, List.of(NODES + " -H 'Host: consul.lan'", "v1/event/list", write));
+      assertStatus(200, local, List.of("v1/event/list" + TOKEN));
+    }
+    assertStatus(403, LISTED, List.of(HEARTBEAT));
+    assertStatus(200, LISTED, List.of(HEARTBEAT + TOKEN));
+    assertOnlyListedClientsRead();
+  }
+
+  @Test
+  void statusNamesAFeatureThatAClientLacks() throws IOException {
+    PackagedProgram daemon = start(NETWORKS);
+    assertStatus(501, LOOPBACK, List.of("v1/session/create -X PUT", "v1/session/create -X PUT"));
+    Waiting.until(
+        "the note",
+        () ->
+            assertThat(programs.run(network.inside(), "status", "--json", configOption()).out())
+                .contains("api_unsupported", "there are no sessions or locks"));
+    assertThat(daemon.err()).containsOnlyOnce("a client has requested /v1/session/");
+  }
+
+  @Test
   void dnsAtAllAddressesRespondsFromTheAddressThatWasQueried() throws IOException {
     start(NETWORKS + "dns.listen: 0.0.0.0:8600\n");
     assertThat(network.run("ip addr add 10.99.1.1 dev lo")).isEmpty();

@@ -46,6 +46,7 @@ public final class ConsulApi implements AutoCloseable {
   private final IndexedData<CatalogData> catalog;
   private final KeyView keyView;
   private final KeyValues keyValues;
+  private final MissingEndpoints missingEndpoints;
   private final ReasonQueries reasons;
   private volatile boolean ready;
   private volatile Consumer<String> asked = service -> {};
@@ -83,6 +84,7 @@ public final class ConsulApi implements AutoCloseable {
             executor);
     this.keyView = new KeyView(scheduler, configuration, showsKeys, log);
     this.keyValues = new KeyValues(scheduler, keyView);
+    this.missingEndpoints = new MissingEndpoints(scheduler, log);
     this.reasons = reasons;
     reasons.onChange(this::invalidate);
   }
@@ -192,7 +194,7 @@ public final class ConsulApi implements AutoCloseable {
     new AgentEndpoints(this::data).addTo(server);
     new CatalogEndpoints(this::await, this::data, reasons, service -> asked.accept(service))
         .addTo(server);
-    MissingEndpoints.addTo(server);
+    missingEndpoints.addTo(server);
   }
 
   private CatalogData data() {

@@ -2,10 +2,16 @@ package io.github.serfhandler.network.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.http.ServerResponse;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +20,13 @@ import java.util.concurrent.CompletionStage;
 /**
  * The Consul API endpoints that serf-handler does not implement. They respond with 501 and name an
  * alternative, because some clients interpret 404 as a missing key, service or session. Only reads
- * of sessions succeed, and find none. Stateless.
+ * of sessions succeed, and find none. Many clients discard the response's text, so the log and
+ * {@code status} repeat it. Thread-safe.
  */
 final class MissingEndpoints {
+  /** Less than the time for which {@code status} shows an incident. */
+  private static final long REPORT_NANOS = Duration.ofMinutes(5).toNanos();
+
   private static final List<String> METHODS = List.of("GET", "PUT", "POST", "DELETE");
 
   private static final String MESH =
@@ -59,7 +69,17 @@ final class MissingEndpoints {
     put("use a host metrics exporter instead", "/v1/agent/host");
   }
 
-  private MissingEndpoints() {}
+  private final Scheduler scheduler;
+  private final System.Logger log;
+
+  /** When each error message was last reported. */
+  @GuardedBy("this")
+  private final Map<String, Long> reportedAt = new HashMap<>();
+
+  MissingEndpoints(Scheduler scheduler, System.Logger log) {
+    this.scheduler = scheduler;
+    this.log = log;
+  }
 
   private static void put(String answer, String... paths) {
     for (String path : paths) {
@@ -75,7 +95,18 @@ final class MissingEndpoints {
     return query.index() == 0 ? empty.now() : query.start(query.max()).thenApply(ended -> empty);
   }
 
-  static void addTo(HttpServer server) {
+  /** The report is only a note, because some clients probe for features that they do not need. */
+  private synchronized void report(String path, String answer) {
+    long now = scheduler.nanoTime();
+    if (now - reportedAt.getOrDefault(answer, now - REPORT_NANOS) >= REPORT_NANOS) {
+      reportedAt.put(answer, now);
+      String text = "a client has requested %s, which is not supported: %s".formatted(path, answer);
+      log.log(
+          System.Logger.Level.WARNING, Incident.fallback(ProblemCode.API_UNSUPPORTED, text, text));
+    }
+  }
+
+  void addTo(HttpServer server) {
     // Salt lists the sessions before every write, even if it needs no lock.
     server.route("GET", "/v1/session/list", MissingEndpoints::noSessions);
     server.route("GET", "/v1/session/node/", MissingEndpoints::noSessions);
@@ -87,6 +118,7 @@ final class MissingEndpoints {
                 method,
                 path,
                 request -> {
+                  report(path, answer);
                   throw new HttpException(
                       501, "serf-handler does not support this endpoint: " + answer);
                 });

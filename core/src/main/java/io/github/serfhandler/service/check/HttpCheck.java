@@ -277,9 +277,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
     String text =
         "redirected to %s: %s".formatted(CheckSecrets.withoutSecrets(uri.toString()), reason);
-    return isEncrypted(uri)
-        ? text + "; try the header X-Forwarded-Proto: https"
-        : text;
+    return isEncrypted(uri) ? text + "; try the header X-Forwarded-Proto: https" : text;
   }
 
   /** Maps a final response, after all redirects, to a health status. */

@@ -21,6 +21,7 @@ public final class ConsulFile {
       Pattern.compile("(?m)^[ \t]*+\"?(?:service|check)s?\"?\\s*+[={]");
 
   private final String name;
+  private final boolean isHcl;
   private final Blocks blocks = new Blocks();
   private final JsonObject content;
 
@@ -28,9 +29,10 @@ public final class ConsulFile {
   ConsulFile(String name, String text) {
     this.name = name;
     boolean isObject = text.stripLeading().startsWith("{"); // HCL 1 includes JSON.
+    this.isHcl = isHcl(name) || (!hasExtension(name) && !isObject);
     if (text.isBlank()) {
       content = JsonObject.EMPTY;
-    } else if (!isObject && isHcl(name)) {
+    } else if (!isObject && isHcl) {
       content = new HclReader(text, blocks).read();
     } else if (!isObject && HCL_DEFINITION.matcher(text).find()) {
       throw new IllegalArgumentException(
@@ -70,6 +72,11 @@ public final class ConsulFile {
   /** Returns whether a file name has the extension of HCL. */
   public static boolean isHcl(String fileName) {
     return fileName.toLowerCase(Locale.ROOT).endsWith(".hcl");
+  }
+
+  /** Returns whether this file is HCL. Without a known extension, its content decides. */
+  boolean isHcl() {
+    return isHcl;
   }
 
   String name() {

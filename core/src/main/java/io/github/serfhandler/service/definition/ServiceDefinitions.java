@@ -219,9 +219,7 @@ public final class ServiceDefinitions {
     }
     return new RegistrationBody(
         definition,
-        ConsulFile.isHcl(file.name())
-            ? RegistrationBody.Source.HCL
-            : RegistrationBody.Source.DEFINITION);
+        file.isHcl() ? RegistrationBody.Source.HCL : RegistrationBody.Source.DEFINITION);
   }
 
   private static List<String> unknown(JsonObject definition, Set<String> keys) {
@@ -291,7 +289,7 @@ public final class ServiceDefinitions {
     if (body.hasSidecar()) {
       String reason =
           "sidecar_service is not supported: serf-handler has no service mesh; omit connect";
-      if (ConsulFile.isHcl(file.name())) {
+      if (file.isHcl()) {
         throw new FieldException(definition, "connect", reason);
       }
       // Released versions accept an empty sidecar in JSON, so the service must stay.

@@ -98,6 +98,9 @@ final class ApiService implements PortService {
     if (settings.isDevelopment()) {
       server.openForDevelopment();
     }
+    if (settings.value(SettingsTable.API_LOCAL_WITHOUT_TOKEN)) {
+      server.admitLocalClients();
+    }
     server.clientNetworks(
         settings.value(SettingsTable.API_CLIENT_NETWORKS),
         new RejectedClients(scheduler, LOG)::report);
