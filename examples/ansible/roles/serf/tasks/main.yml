@@ -86,11 +86,12 @@
     dest: /etc/serf-handler/serf-handler.yml
     mode: "0644"
     content: "{{ serf_handler_settings | to_nice_yaml(sort_keys=false) }}"
-    # The temporary file has no drop-ins, so the options supply the keys.
+    # The temporary file has no drop-ins, so the options supply the keys. With become, it belongs
+    # to the login user, whose settings root accepts only through a pipe.
     validate: >-
-      serf-handler agent --check --config=%s
+      sh -c 'cat %s | serf-handler agent --check --config=/dev/stdin
       {{ '' if serf_encrypt_key | length > 0
-      else '--rpc-auth-file=/etc/serf-handler/rpc.key --keyring-file=/etc/serf-handler/keyring.json' }}
+      else '--rpc-auth-file=/etc/serf-handler/rpc.key --keyring-file=/etc/serf-handler/keyring.json' }}'
   notify: Reload serf-handler
 
 - name: Start both

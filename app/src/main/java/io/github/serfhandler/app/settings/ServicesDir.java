@@ -38,8 +38,8 @@ record ServicesDir(
       Pattern.compile("(?im)(?:^[ \t]*+|\")(?:service|check)s?\"?\\s*+(?:[:{]|=\\s*+[\\[{])");
 
   /**
-   * Reads the service definitions in a directory, or in one file with any name. Tools such as
-   * Ansible validate a temporary file before they install it.
+   * Reads the service definitions in a directory, or in one file or pipe with any name. Tools such
+   * as Ansible validate a temporary file before they install it.
    *
    * @param configured the services from the settings
    * @param isTrusted whether to accept files that other users can write, although their checks may
@@ -51,7 +51,7 @@ record ServicesDir(
     List<String> warnings = new ArrayList<>();
     int total = 0;
     try {
-      boolean isOneFile = Files.isRegularFile(directory);
+      boolean isOneFile = Files.exists(directory) && !Files.isDirectory(directory);
       for (Path file : isOneFile ? List.of(directory) : smallestFirst(directory)) {
         if (!isOneFile && !ConsulFile.hasExtension(file.toString())) {
           if (seemsToDefine(file)) {
