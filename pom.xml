@@ -7,7 +7,7 @@
 
   <groupId>io.github.serfhandler</groupId>
   <artifactId>serf-handler-parent</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>serf-handler</name>
   <description>Service discovery and configuration files from a Serf cluster</description>
@@ -458,7 +458,7 @@
         <attach.phase>package</attach.phase>
       </properties>
     </profile>
-    <!-- Also installs each library as 0.1.0-SNAPSHOT, on which projects for the development builds depend. -->
+    <!-- Also installs each library under the earlier versions, on which existing projects depend. -->
     <profile>
       <id>relocation</id>
       <activation>
@@ -479,13 +479,10 @@
                   <goal>copy-resources</goal>
                 </goals>
                 <configuration>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <outputDirectory>${project.build.directory}/relocations</outputDirectory>
                   <resources>
                     <resource>
-                      <directory>../packaging</directory>
-                      <includes>
-                        <include>relocation.pom</include>
-                      </includes>
+                      <directory>../packaging/relocations</directory>
                       <filtering>true</filtering>
                     </resource>
                   </resources>
@@ -498,14 +495,25 @@
             <artifactId>maven-install-plugin</artifactId>
             <executions>
               <execution>
-                <id>relocation</id>
+                <id>relocate-0.1.0-SNAPSHOT</id>
                 <phase>install</phase>
                 <goals>
                   <goal>install-file</goal>
                 </goals>
                 <configuration>
-                  <pomFile>${project.build.directory}/relocation.pom</pomFile>
+                  <pomFile>${project.build.directory}/relocations/0.1.0-SNAPSHOT.pom</pomFile>
                   <!-- For builds that do not follow a relocation. -->
+                  <file>${project.build.directory}/${project.build.finalName}.jar</file>
+                </configuration>
+              </execution>
+              <execution>
+                <id>relocate-0.1.0</id>
+                <phase>install</phase>
+                <goals>
+                  <goal>install-file</goal>
+                </goals>
+                <configuration>
+                  <pomFile>${project.build.directory}/relocations/0.1.0.pom</pomFile>
                   <file>${project.build.directory}/${project.build.finalName}.jar</file>
                 </configuration>
               </execution>
