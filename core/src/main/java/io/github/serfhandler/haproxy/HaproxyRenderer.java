@@ -228,6 +228,7 @@ public final class HaproxyRenderer implements Renderer {
       }
     }
     out.append(new IdleTimeouts(graceful, isGraceful).lines(kind.mode, kind.hasFrontend));
+    out.append(StickyCookie.lines(graceful, kind.mode));
     if (kind.mode == Mode.GRPC) {
       // The frontend needs no option, because HAProxy recognises HTTP/2 by its first bytes.
       out.append("    default-server proto h2\n");

@@ -93,6 +93,8 @@ record UserDefaults(Optional<Path> head, List<String> check) {
         if (lines.stream().noneMatch(one -> one.matches("\\s*(defaults\\b.*\\sfrom|\\.if)\\s.*"))) {
           section.clear();
         }
+        // The other lines only suppress options, but StickyCookie would enable this one.
+        section.removeIf(one -> one.startsWith("cookie "));
       } else if (SECTIONS.contains(keyword)) {
         isInside = false;
       } else if (isInside && !line.isEmpty()) {

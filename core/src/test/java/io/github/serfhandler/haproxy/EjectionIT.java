@@ -54,8 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EjectionIT {
   private static final int PER_SECOND = 12;
 
-  private static final String COOKIE =
-      "cookie SERVER insert indirect nocache dynamic\n dynamic-cookie-key test\n";
+  private static final String COOKIE = "cookie SERVER insert indirect nocache\n";
 
   /** HAProxy accepts these lines only in a backend, so a test adds them to the generated file. */
   private static final String TABLE = "stick-table type string size 100\n stick on hdr(Client)\n";

@@ -1,11 +1,16 @@
 package io.github.serfhandler.haproxy;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -107,6 +112,52 @@ class HaproxyConfigIT {
     Files.writeString(
         both.resolve("2.cfg"), HaproxySnapshots.render(settings, HaproxySnapshots.mixed()));
     assertThat(HaproxyProcess.check(both)).isEmpty();
+  }
+
+  @Test
+  void theManualsFrontendRoutesByPath() throws IOException {
+    HttpServer orders = echo("orders");
+    HttpServer users = echo("users");
+    String services =
+        "svc=shop/orders:%d,shop/users:%d"
+            .formatted(orders.getAddress().getPort(), users.getAddress().getPort());
+    String page = Files.readString(Path.of("../docs/how-to/put-a-load-balancer-in-front.md"));
+    int start = page.indexOf("frontend public\n");
+    int port = FreePort.find();
+    Path file =
+        Files.writeString(
+            dir.resolve("cfg"),
+            HaproxySnapshots.render(
+                    HaproxySettings.builder().mode(HaproxySettings.Mode.HTTP).build(),
+                    HaproxySnapshots.of(HaproxySnapshots.alive("web1", "127.0.0.1", services)))
+                + page.substring(start, page.indexOf("```", start))
+                    .replace("*:80", "127.0.0.1:" + port));
+    HaproxyProcess haproxy = HaproxyProcess.start(file, dir);
+    try (haproxy) {
+      assertThat(TestWebServer.get(port, "/orders/a/b?c=2")).isEqualTo("orders /a/b?c=2 127.0.0.1");
+      assertThat(TestWebServer.get(port, "/users")).isEqualTo("users / 127.0.0.1");
+      assertThat(TestWebServer.get(port, "/users2/a")).contains("503");
+    } finally {
+      orders.stop(0);
+      users.stop(0);
+    }
+  }
+
+  /** Starts a server that responds with its name, the request's URI and the client's address. */
+  private static HttpServer echo(String name) throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          String client = exchange.getRequestHeaders().getFirst("X-Forwarded-For");
+          byte[] body = (name + " " + exchange.getRequestURI() + " " + client).getBytes(UTF_8);
+          exchange.sendResponseHeaders(200, body.length);
+          exchange.getResponseBody().write(body);
+          exchange.close();
+        });
+    server.start();
+    return server;
   }
 
   private HaproxySettings.Builder settings() {
