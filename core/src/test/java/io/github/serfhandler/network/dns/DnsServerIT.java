@@ -29,8 +29,10 @@ import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,6 +91,12 @@ class DnsServerIT {
    * name.
    */
   private Member instance(String name) throws IOException {
+    String service = "svc=shop/web:" + serve(name);
+    return member(name, "127.0.0.1", MemberStatus.ALIVE, "products=shop", service);
+  }
+
+  /** Starts a web server that responds with a name, and returns its port. */
+  private int serve(String name) throws IOException {
     HttpServer http = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
     byte[] body = name.getBytes(UTF_8);
     http.createContext(
@@ -100,8 +108,7 @@ class DnsServerIT {
         });
     http.start();
     instances.add(http);
-    String service = "svc=shop/web:" + http.getAddress().getPort();
-    return member(name, "127.0.0.1", MemberStatus.ALIVE, "products=shop", service);
+    return http.getAddress().getPort();
   }
 
   private static String get(int port) {
@@ -177,6 +184,46 @@ class DnsServerIT {
 
       await().untilAsserted(() -> assertThat(get(udp)).as(haproxy.log()).isEqualTo("second"));
       await().untilAsserted(() -> assertThat(get(tcp)).as(haproxy.log()).isEqualTo("second"));
+    }
+  }
+
+  @Test
+  void theManualsHaproxyBackendReachesAllInstancesOfOneMachine() throws Exception {
+    List<String> names = List.of("a", "b", "c", "d", "e");
+    List<String> services = new ArrayList<>();
+    for (String name : names) {
+      services.add("shop/web:" + serve(name));
+    }
+    String tag = "svc=" + String.join(",", services);
+    show(
+        DnsResponseTest.snapshot(
+            member("web1", "127.0.0.1", MemberStatus.ALIVE, "products=shop", tag)));
+    String page = Files.readString(Path.of("../docs/how-to/find-services-by-dns.md"));
+    int start = page.indexOf("resolvers serf\n");
+    int port = FreePort.find();
+    Path config =
+        Files.writeString(
+            folder.resolve("haproxy.cfg"),
+            """
+            defaults
+              mode http
+              timeout connect 5s
+              timeout client 5s
+              timeout server 5s
+            frontend public
+              bind 127.0.0.1:%d
+              default_backend web
+            """
+                    .formatted(port)
+                + page.substring(start, page.indexOf("```", start)).replace("8600", port()));
+    Set<String> reached = new HashSet<>();
+    try (HaproxyProcess haproxy = HaproxyProcess.start(config, folder)) {
+      await()
+          .untilAsserted(
+              () -> {
+                reached.add(get(port));
+                assertThat(reached).as(haproxy.log()).containsAll(names);
+              });
     }
   }
 
