@@ -70,7 +70,7 @@ public final class LastCopies {
       List<String> names =
           nodes.stream().filter(node -> node.products().contains(product)).map(Node::name).toList();
       invocation.warn(
-          "no running node has configuration of %1$s; if any was published, the last copy is on %2$s; to save it for an import, run there: serf-handler config export %1$s"
+          "no running node has configuration of %1$s; if any was published, the last copy is on %2$s; to save it for an import, start that machine and run: serf-handler config export %1$s"
               .formatted(product, SafeText.escape(Names.of(names))));
     }
   }

@@ -587,17 +587,18 @@ public final class ClusterProblems {
               .fix("check the network; they return to rotation when they accept connections")
               .on(List.of(snapshot.self())));
     }
-    long retained =
-        snapshot.view().retained().stream().filter(one -> one.cause().isOutOfSight()).count();
-    if (retained > 0) {
+    Set<String> retained = new TreeSet<>(NaturalOrder.INSTANCE);
+    snapshot.view().retained().stream()
+        .filter(one -> one.cause().isOutOfSight())
+        .forEach(one -> retained.add(one.instance().node()));
+    if (!retained.isEmpty()) {
       problems.add(
           Problem.warning(
                   ProblemCode.GUARD_ACTIVE,
                   "instances on unreachable nodes are retained in rotation")
               .because(
-                  "the mass-loss guard keeps "
-                      + retained
-                      + " of them until their nodes return or guard.hold expires")
+                  "the mass-loss guard keeps those on %s until their nodes return or guard.hold expires"
+                      .formatted(Names.of(retained)))
               .on(List.of(snapshot.self())));
     }
   }
