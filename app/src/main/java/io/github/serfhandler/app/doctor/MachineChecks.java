@@ -215,7 +215,7 @@ final class MachineChecks {
     } else {
       found.ok(
           "dns",
-          "listens at %s; if programs should also resolve names such as %s through the resolver of this machine, run: serf-handler dns setup"
+          "listens at %s; the resolver of this machine cannot resolve %s; if programs need such names, run: serf-handler dns setup"
               .formatted(hostPort, name));
     }
   }
