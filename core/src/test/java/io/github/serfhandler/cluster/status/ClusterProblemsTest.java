@@ -25,6 +25,7 @@ import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -48,6 +49,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +61,7 @@ class ClusterProblemsTest {
 
   private Map<String, Map<String, String>> reasons = Map.of();
   private KnownNodes known = KnownNodes.NONE;
+  private View view = View.EMPTY;
   private Map<String, Boolean> isFailedForOthers = Map.of();
 
   private static Member node(int number, MemberStatus status, String... tags) {
@@ -70,7 +73,7 @@ class ClusterProblemsTest {
   }
 
   private List<Problem> problems(Catalog catalog) {
-    Snapshot snapshot = new Snapshot("web1", catalog, View.EMPTY, Map.of());
+    Snapshot snapshot = new Snapshot("web1", catalog, view, Map.of());
     Map<String, Map<String, Reason>> received = new HashMap<>();
     reasons.forEach(
         (node, texts) ->
@@ -689,5 +692,28 @@ class ClusterProblemsTest {
     assertThat(task.after(Duration.ofMillis(2))).isNotEqualTo(early);
     task.after(Duration.ofSeconds(29));
     assertThat(task.runs()).isEqualTo(2);
+  }
+
+  @Test
+  void namesTheNodesWhoseInstancesAreRetained() {
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                node(1, ALIVE),
+                node(3, ALIVE),
+                node(2, FAILED, "svc=shop/web:80"),
+                node(10, FAILED, "svc=shop/web:80")));
+    List<RetainedInstance> retained =
+        catalog.nodes().stream()
+            .flatMap(node -> node.services().stream().map(node::instance))
+            .map(instance -> new RetainedInstance("shop", "web", instance, Instant.EPOCH))
+            .toList();
+    view = new View(new TreeMap<>(), retained);
+
+    assertThat(problems(catalog))
+        .filteredOn(one -> one.code() == ProblemCode.GUARD_ACTIVE)
+        .singleElement()
+        .asString()
+        .contains("keeps those on web2, web10 until");
   }
 }
