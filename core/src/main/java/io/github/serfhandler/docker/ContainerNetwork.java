@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param mode the network mode, such as {@code bridge}, {@code host} or {@code container:ID}
  * @param published the bindings of each published port
  * @param addresses the container's address in each of its networks, by network ID
- * @param routable the container's address on the physical network, if it has one
+ * @param routable the container's own address, if clients connect to that
+ * @param isCheckable whether the host can connect, which by default macvlan and ipvlan prevent
  * @param owner the name of the container that has the network, which others may share
  * @param requested the ports that Docker was asked to publish, such as {@code 80/tcp}
  */
@@ -29,6 +30,7 @@ record ContainerNetwork(
     Map<ContainerPort, List<Endpoint>> published,
     Map<String, InetAddress> addresses,
     @Nullable InetAddress routable,
+    boolean isCheckable,
     String owner,
     Set<String> requested) {
   private static final String SHARED = "container:";
@@ -60,6 +62,7 @@ record ContainerNetwork(
         published,
         addresses,
         null,
+        /* isCheckable= */ true,
         Fields.text(container, "Name").replace("/", ""),
         Fields.map(container, "HostConfig", "PortBindings").keySet());
   }
@@ -77,21 +80,34 @@ record ContainerNetwork(
     return bindings;
   }
 
-  /** Returns this network with the facts that need further requests. */
-  ContainerNetwork completed(DockerEngine engine) throws IOException, InterruptedException {
+  /**
+   * Returns this network with the facts that need further requests.
+   *
+   * @param areBridgesRouted whether clients can reach the addresses on Docker's bridges
+   */
+  ContainerNetwork completed(DockerEngine engine, boolean areBridgesRouted)
+      throws IOException, InterruptedException {
     ContainerNetwork own =
         mode.startsWith(SHARED)
             ? engine.container(mode.substring(SHARED.length())).map(Container::network).orElse(this)
             : this;
-    if (own.published.isEmpty()) {
-      for (Map.Entry<String, InetAddress> network : own.addresses.entrySet()) {
-        if (ROUTABLE_DRIVERS.contains(engine.networkDriver(network.getKey()))) {
-          return new ContainerNetwork(
-              own.mode, own.published, own.addresses, network.getValue(), own.owner, own.requested);
-        }
+    if (!own.published.isEmpty()) {
+      return own;
+    }
+    ContainerNetwork result = own;
+    for (Map.Entry<String, InetAddress> network : own.addresses.entrySet()) {
+      String driver = engine.networkDriver(network.getKey());
+      if (ROUTABLE_DRIVERS.contains(driver)) {
+        return own.routableAt(network.getValue(), /* isCheckable= */ false);
+      } else if (areBridgesRouted && driver.equals("bridge") && result.routable == null) {
+        result = own.routableAt(network.getValue(), /* isCheckable= */ true);
       }
     }
-    return own;
+    return result;
+  }
+
+  private ContainerNetwork routableAt(InetAddress address, boolean isCheckable) {
+    return new ContainerNetwork(mode, published, addresses, address, isCheckable, owner, requested);
   }
 
   /**

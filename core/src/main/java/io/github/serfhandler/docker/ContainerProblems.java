@@ -136,7 +136,11 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
         || network.requested().contains(port + (port.isUdp() ? "" : "/tcp"))) {
       return "connect it to a network that is not internal; Docker publishes no ports without one";
     }
-    return "recreate it with -p %s (in Compose: ports: [\"%s\"]), or with SERVICE_IGNORE=true"
-        .formatted(port, port);
+    String direct =
+        network.published().isEmpty()
+            ? "; if all clients can reach its own address, set docker.container_addresses: on"
+            : "";
+    return "recreate it with -p %s (in Compose: ports: [\"%s\"]), or with SERVICE_IGNORE=true%s"
+        .formatted(port, port, direct);
   }
 }

@@ -286,9 +286,8 @@ final class ContainerServices {
       String id, ContainerPort port, ServiceLabels options, Endpoint endpoint) {
     List<JsonValue> checks = new ArrayList<>();
     if (endpoint.port() > 0 && !port.isUdp()) {
-      // A host cannot connect to its own macvlan and ipvlan containers by default.
       options
-          .check(port.number(), endpoint, /* hasDefault= */ network.routable() == null)
+          .check(port.number(), endpoint, /* hasDefault= */ network.isCheckable())
           .ifPresent(check -> checks.add(check.with("CheckID", JsonValue.of("service:" + id))));
     }
     if (!container.health().isEmpty()) {

@@ -55,6 +55,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private final Scheduler scheduler;
   private final Path socket;
   private final DockerEngine engine;
+  private final boolean areBridgesRouted;
   private final Registrar registrar;
   private final long listNanos;
   private final WorkerThread events;
@@ -112,14 +113,24 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private boolean hasNewListing;
 
-  /** Creates a watcher, which starts when the node's address and products are known. */
-  public ContainerWatcher(Scheduler scheduler, Path socket, Registrar registrar, StateFile state) {
-    this(scheduler, socket, registrar, state, LIST_INTERVAL, TIMEOUT);
+  /**
+   * Creates a watcher, which starts when the node's address and products are known.
+   *
+   * @param areBridgesRouted whether clients can reach the addresses on Docker's bridges
+   */
+  public ContainerWatcher(
+      Scheduler scheduler,
+      Path socket,
+      boolean areBridgesRouted,
+      Registrar registrar,
+      StateFile state) {
+    this(scheduler, socket, areBridgesRouted, registrar, state, LIST_INTERVAL, TIMEOUT);
   }
 
   ContainerWatcher(
       Scheduler scheduler,
       Path socket,
+      boolean areBridgesRouted,
       Registrar registrar,
       StateFile state,
       Duration listInterval,
@@ -131,6 +142,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     this.nextHealthReport = scheduler.nanoTime();
     this.socket = socket;
     this.engine = new DockerEngine(socket, timeout);
+    this.areBridgesRouted = areBridgesRouted;
     this.registrar = registrar;
     this.listNanos = listInterval.toNanos();
     this.runs = new ContainerRuns(scheduler, state);
@@ -306,7 +318,8 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
       Container container = inspector.interruptibly(() -> engine.container(id)).orElse(null);
       ContainerNetwork network =
           container != null && container.isRunning() && container.asksForRegistration()
-              ? inspector.interruptibly(() -> container.network().completed(engine))
+              ? inspector.interruptibly(
+                  () -> container.network().completed(engine, areBridgesRouted))
               : null;
       synchronized (this) {
         failures.remove(id);

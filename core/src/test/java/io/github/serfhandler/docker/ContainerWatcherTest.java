@@ -50,6 +50,7 @@ class ContainerWatcherTest {
   private LocalServices services;
   private @Nullable ContainerWatcher watcher;
   private Duration timeout = Duration.ofMinutes(1);
+  private boolean areBridgesRouted;
 
   @BeforeEach
   void create() throws IOException {
@@ -77,6 +78,7 @@ class ContainerWatcherTest {
         new ContainerWatcher(
             Scheduler.SYSTEM,
             folder.resolve("s"),
+            areBridgesRouted,
             services.registrar(),
             ContainerRunsTest.file(folder),
             listInterval,
@@ -355,6 +357,17 @@ class ContainerWatcherTest {
     engine.add(new TestContainer("web", "SERVICE_80_NAME=web").mode("container:vpn"));
     engine.add(new TestContainer("lan", "SERVICE_NAME=lan").mode("macvlan").port("80/tcp"));
     follow("web:1", "lan:192.0.2.77:80");
+  }
+
+  @Test
+  void usesTheAddressOnARoutedBridgeOnlyIfNoPortIsPublished() {
+    areBridgesRouted = true;
+    add("published", 1);
+    engine.add(new TestContainer("web", "SERVICE_NAME=web").mode("bridge").port("80/tcp"));
+    engine.add(new TestContainer("swarm", "SERVICE_NAME=swarm").mode("overlay").port("80/tcp"));
+    follow("published:1", "web:192.0.2.77:80");
+    await().until(() -> !problems().isEmpty());
+    assertThat(problems()).singleElement().asString().contains("swarm", "is not published");
   }
 
   @Test

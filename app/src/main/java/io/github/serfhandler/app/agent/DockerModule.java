@@ -30,7 +30,11 @@ record DockerModule(Context context) implements AgentModule {
     }
     ContainerWatcher watcher =
         new ContainerWatcher(
-            context.scheduler(), socket.get(), registrar, context.stateFile("containers.json"));
+            context.scheduler(),
+            socket.get(),
+            context.settings().value(SettingsTable.DOCKER_CONTAINER_ADDRESSES),
+            registrar,
+            context.stateFile("containers.json"));
     registry.lifecycle.add(Part.CONTAINERS, watcher::close);
     registry.listen(Stage.SERVICES, watcher);
     registry.report("containers", context.timing().restartGrace(), watcher::problems);

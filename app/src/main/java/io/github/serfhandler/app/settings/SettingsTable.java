@@ -99,6 +99,10 @@ public final class SettingsTable {
       setting("docker.socket", path("PATH"), null)
           .help("socket of Docker, whose containers are registered by their labels");
 
+  public static final Setting<Boolean> DOCKER_CONTAINER_ADDRESSES =
+      setting("docker.container_addresses", onOff(), "off")
+          .help("register a container that publishes no port at its own address");
+
   public static final Setting<Boolean> WATCH_PORTS =
       setting("checks.watch_ports --watch-ports", onOff(), "on")
           .help("run a service's checks as soon as its port closes or opens");

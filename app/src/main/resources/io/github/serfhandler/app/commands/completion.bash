@@ -70,6 +70,7 @@ _serf_handler() {
 |agent|drain|undrain|doctor|;--service=;NAMES
 |agent|doctor|;--services-dir=;FILE
 |agent|doctor|;--docker-socket=;
+|agent|doctor|;--docker-container-addresses=;on off
 |agent|doctor|;--watch-ports=;on off
 |agent|doctor|;--uses=;NAMES
 |agent|event|members|render|why|doctor|;--fail-open=;on off

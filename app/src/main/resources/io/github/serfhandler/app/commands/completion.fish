@@ -63,6 +63,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "ren
 complete -c serf-handler -n '__serf_handler_typed "agent" "drain" "undrain" "doctor"' -l service -x -a '(__serf_handler_names)' -d 'service that this node runs and announces; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l services-dir -r -F -d 'directory of Consul service definitions in JSON or HCL'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l docker-socket -x -d 'socket of Docker, whose containers are registered by their labels'
+complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l docker-container-addresses -x -a 'on off' -d 'register a container that publishes no port at its own address (default off)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l watch-ports -x -a 'on off' -d 'run a service\'s checks as soon as its port closes or opens (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l uses -x -a '(__serf_handler_names)' -d 'services that this node consumes (default: detected automatically)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l fail-open -x -a 'on off' -d 'keep a service\'s instances in rotation if they all fail together (default on)'

@@ -105,6 +105,8 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--docker-socket=[socket of Docker, whose containers are registered by their labels]:PATH:()')
   [[ $command == ('agent'|'doctor') ]] &&
+    flags+=('*--docker-container-addresses=[register a container that publishes no port at its own address (default off)]:on|off:(on off)')
+  [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--watch-ports=[run a service'\''s checks as soon as its port closes or opens (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--uses=[services that this node consumes (default\: detected automatically)]:PRODUCT/SERVICE\[,...\]:_serf_handler_names')

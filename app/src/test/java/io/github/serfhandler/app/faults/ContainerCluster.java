@@ -52,10 +52,18 @@ final class ContainerCluster
         DockerDaemon.inNetworkOf(
             Long.parseLong(host().enclosure().pid()), host().folder(), options);
     cleanup.push(docker::close);
-    host().write("serf-handler.yml", host().here(SETTINGS) + "docker.socket: " + docker.socket());
+    writeHostSettings("");
     balancer().write("serf-handler.yml", balancer().here(SETTINGS + balancerSettings));
     machines.startDaemons();
     machines.hosts().forEach(host -> host.conf().awaitStatus("state", "following"));
+  }
+
+  /** Writes the settings of {@code docker1}, with further lines. */
+  void writeHostSettings(String lines) {
+    host()
+        .write(
+            "serf-handler.yml",
+            host().here(SETTINGS) + lines + "docker.socket: " + docker().socket());
   }
 
   /** Returns the machine with the containers. */

@@ -128,6 +128,34 @@ class ContainersIT {
   }
 
   @Test
+  void registersUnpublishedPortsAtTheContainersAddressesOnRequest() {
+    cluster.run("web1", "--expose 80 -l SERVICE_NAME=web");
+    cluster.run("silent", "--expose 80 -l SERVICE_NAME=web", "serve", "9000");
+    cluster.awaitProblem("container_unreachable", "web1", "docker.container_addresses");
+
+    reloadWith("docker.container_addresses: on\n");
+    try {
+      cluster.awaitRegistered("web", ownEndpoint("web1"), ownEndpoint("silent"));
+      cluster.awaitInRotation("web", ownEndpoint("web1"));
+      String get = "exec curl -sSf --noproxy '*' -m 60 \"http://$1\"";
+      assertThat(cluster.host().run(get, ownEndpoint("web1")).strip()).isEqualTo("web1");
+    } finally {
+      reloadWith("");
+    }
+    cluster.awaitRegistered("web");
+  }
+
+  private static void reloadWith(String settings) {
+    cluster.writeHostSettings(settings);
+    cluster.host().agent().signal("HUP");
+  }
+
+  private static String ownEndpoint(String container) {
+    String format = "--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}";
+    return cluster.docker().run("inspect", format, container) + ":80";
+  }
+
+  @Test
   void keepsAContainerOutOfRotationUntilItListens() {
     cluster.run("web1", "-p 80 -l SERVICE_NAME=web", "serve", "9000");
     cluster.awaitRegistered("web", cluster.endpoint("web1"));
