@@ -104,7 +104,11 @@ public final class RelayClient implements SerfReader {
         default -> refused(daemon + " rejects the request with status " + e.status(), e);
       };
     } catch (NoSuchFileException | ConnectException e) {
-      throw unavailable(daemon + " is not running", e);
+      throw new RelayException(
+          "%s is not running; start it, or run the command with sudo, because this user cannot read the RPC key in %s"
+              .formatted(daemon, settings.text(SettingsTable.RPC_AUTH_FILE)),
+          /* isTemporary= */ true,
+          e);
     } catch (AccessDeniedException e) {
       throw refused("cannot access " + e.getFile(), e);
     } catch (SocketTimeoutException e) {

@@ -30,6 +30,8 @@ class OrdinaryUserIT {
   private static final int ALLOWED = 54_323;
   private static final String KEY = "the-key-of-the-rpc";
   private static final String SUDO = "; run the command with sudo";
+  private static final String NOT_RUNNING =
+      "is not running; start it, or run the command with sudo";
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
   @RegisterExtension final Programs programs = new Programs();
@@ -142,11 +144,11 @@ class OrdinaryUserIT {
         serf.startJoined(List.of(options("a"))).get(0),
         "api.token_file: %s/token\napi.allow: ['%d']\n".formatted(temp, ALLOWED));
     for (String line : List.of("status", "services", "nodes", "why web")) {
-      run(USER, line).assertFailed("rpc.key", "is not running" + SUDO);
+      run(USER, line).assertFailed("rpc.key", NOT_RUNNING);
     }
     PackagedProgram json = run(USER, "status --format=json");
     assertThat(json.status()).isEqualTo(1);
-    assertThat(json.out()).contains("is not running" + SUDO).doesNotContain("invalid");
+    assertThat(json.out()).contains(NOT_RUNNING).doesNotContain("invalid");
 
     startDaemon("a");
     assertThat(result(ALLOWED, "nodes")).startsWith("0\n").contains("alive");
@@ -156,6 +158,47 @@ class OrdinaryUserIT {
 
     Files.setAttribute(temp.resolve("a/api.sock"), "unix:uid", USER);
     run(ALLOWED, "nodes").assertFailed("belongs to neither root nor the daemon's user" + SUDO);
+  }
+
+  @Test
+  void theManualsNagiosCheckReportsEachSeverity() throws IOException {
+    String page = Files.readString(Path.of("../docs/how-to/monitor-with-nagios.md"));
+    Files.writeString(temp.resolve("check"), page.split("```(sh\n)?", -1)[1]);
+    Programs.writeLauncher(temp);
+    Files.setPosixFilePermissions(
+        temp.resolve("serf-handler"), PosixFilePermissions.fromString("rwxr-xr-x"));
+    for (SerfNode node : serf.startJoined(List.of(options("a"), options("b")))) {
+      configure(
+          node,
+          """
+          services:
+            - name: shop/worker
+              checks: [{run: [test, -e, "%s"], warning: fails, interval: 1s}]
+          """
+              .formatted(Files.createFile(temp.resolve(node.name() + ".healthy"))));
+    }
+    awaitNagios("3 serf-handler: the daemon at ");
+
+    startDaemon("a");
+    startDaemon("b");
+    awaitNagios("0 all is well");
+    Files.delete(temp.resolve("b.healthy"));
+    awaitNagios("1 warning ");
+    Files.delete(temp.resolve("a.healthy"));
+    awaitNagios("2 critical ");
+  }
+
+  /** Waits until the check's exit status and output begin with a text. */
+  private void awaitNagios(String expected) {
+    Waiting.until(
+        "the result " + expected,
+        () -> {
+          PackagedProgram check =
+              programs.shell(
+                  builder -> as(USER, builder.command(new ArrayList<>(builder.command()))),
+                  "PATH=$PWD:$PATH SERF_HANDLER_CONFIG=$PWD/a.yml sh check");
+          assertThat(check.status() + " " + check.out()).startsWith(expected);
+        });
   }
 
   @Test

@@ -144,9 +144,7 @@ public final class AbsentNodes {
         : List.of(
             Problem.note(ProblemCode.DRAINED_NODE_DOWN, "drained node is unavailable")
                 .because("all its services were drained first, so it is probably rebooting")
-                .fix(
-                    "systemd units that run undrain restore their services at boot; otherwise,"
-                        + " run on that node: serf-handler undrain")
+                .fix("if the drain outlasts the reboot, run on that node: serf-handler undrain")
                 .on(drained));
   }
 

@@ -379,7 +379,7 @@ class ClusterProblemsTest {
         .returns("drained node is unavailable", Problem::text)
         .extracting(Problem::remedy)
         .asString()
-        .startsWith("systemd units that run undrain restore their services at boot; otherwise");
+        .endsWith("run on that node: serf-handler undrain");
     assertThat(problems(withReason(members, "check failed at noon")))
         .singleElement()
         .satisfies(problem(WARNING, NODE_FAILED, "web2"));
