@@ -35,7 +35,8 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
 
   private static final int MAX_TEXT = 300;
   private static final int MAX_CHECKS = 64;
-  private static final Pattern CONTAINER_ID = Pattern.compile("^[^/]+:([\\w.-]+):\\d+(?::udp)?$");
+  private static final Pattern CONTAINER_ID =
+      Pattern.compile("^[^/]+:([\\w.-]+):\\d+(?::udp)?(?:-\\d+)?$");
 
   /**
    * One service registration. Immutable.

@@ -23,6 +23,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the services of a container from its labels and ports. Not modified once it is built. */
@@ -111,7 +112,9 @@ final class ContainerServices {
     TraefikPorts routed =
         container.traefik().isEnabled()
             ? new TraefikPorts(
-                container, port -> name(port).value().replaceFirst(".*/", ""), this::isReachable)
+                container,
+                port -> names(port).get(0).value().replaceFirst(".*/", ""),
+                this::isReachable)
             : null;
     traefik = routed;
     NavigableSet<ContainerPort> shared = new TreeSet<>();
@@ -143,9 +146,9 @@ final class ContainerServices {
                           : label,
                       routed.mayOnlyRedirect(port))));
     }
-    if (ports.size() > MAX_SERVICES) {
+    if (ports.stream().mapToInt(port -> names(port).size()).sum() > MAX_SERVICES) {
       throw new LabelException(
-          "\"SERVICE_NAME\" applies to more than %d ports; name single ports with SERVICE_<port>_NAME"
+          "\"SERVICE_NAME\" results in more than %d services; use fewer names, or name single ports with SERVICE_<port>_NAME"
               .formatted(MAX_SERVICES));
     }
     boolean areSeveral = shared.stream().map(ContainerPort::number).distinct().count() > 1;
@@ -162,10 +165,11 @@ final class ContainerServices {
               : labels.own(port.number(), "name").isEmpty() ? "-" + port.number() : "";
       try {
         // An HTTP check for the whole container does not suit the port of, say, its TCP router.
-        add(
-            port,
-            isMain ? "" : suffix,
-            isMain || named.contains(port) ? labels : labels.only(port.number()));
+        ServiceLabels options =
+            isMain || named.contains(port) ? labels : labels.only(port.number());
+        for (int index = 0; index < names(port).size(); index++) {
+          add(port, index, isMain ? "" : suffix, options);
+        }
       } catch (UnreachableException e) {
         problems.add(
             explain.unreachable(
@@ -190,21 +194,28 @@ final class ContainerServices {
             .orElseThrow(() -> new UnreachableException(port, ""));
   }
 
-  private Label name(ContainerPort port) {
-    return labels
-        .own(port.number(), "name")
-        .or(() -> labels.own(0, "name"))
-        .orElse(new Label(ENABLE, container.defaultName(), /* isVariable= */ false));
+  /** Returns the names of a port, of which there is at least one. */
+  private List<Label> names(ContainerPort port) {
+    Label label =
+        labels
+            .own(port.number(), "name")
+            .or(() -> labels.own(0, "name"))
+            .orElse(new Label(ENABLE, container.defaultName(), /* isVariable= */ false));
+    return Stream.of(label.value().split("\\s*,\\s*", -1))
+        .distinct()
+        .map(name -> new Label(label.name(), name, label.isVariable()))
+        .toList();
   }
 
   /**
-   * Adds the service of one port.
+   * Adds one service of a port.
    *
+   * @param index the position among the port's names; only the first gets Traefik's tags
    * @param options the labels that give the service its tags, metadata and check
    */
-  private void add(ContainerPort port, String suffix, ServiceLabels options) {
+  private void add(ContainerPort port, int index, String suffix, ServiceLabels options) {
     Endpoint endpoint = endpoint(port);
-    Label name = name(port);
+    Label name = names(port).get(index);
     int slash = name.value().indexOf('/');
     String product = slash < 0 ? "" : name.value().substring(0, slash);
     String service = name.value().substring(slash + 1);
@@ -216,13 +227,21 @@ final class ContainerServices {
               + product
               + ", which is not among the products of this node; add it to them, or omit it");
     }
-    String id = host.idPrefix(container.name()) + port.number() + (port.isUdp() ? ":udp" : "");
+    String id =
+        host.idPrefix(container.name())
+            + port.number()
+            + (port.isUdp() ? ":udp" : "")
+            + (index == 0 ? "" : "-" + (index + 1));
+    List<String> tags =
+        tags(port, options, endpoint).stream()
+            .filter(tag -> index == 0 || !tag.startsWith("traefik."))
+            .toList();
     JsonObject body =
         JsonObject.builder()
             .put("ID", id)
             .put("Name", service + suffix)
             .put("Port", endpoint.port())
-            .put("Tags", JsonArray.ofTexts(tags(port, options, endpoint)))
+            .put("Tags", JsonArray.ofTexts(tags))
             .put("Meta", withOrigin(options.metadata(port.number()), name))
             .put("Checks", JsonArray.of(checks(id, port, options, endpoint)))
             .build();
@@ -233,6 +252,12 @@ final class ContainerServices {
     } catch (IllegalArgumentException e) {
       throw new LabelException(String.valueOf(e.getMessage()));
     }
+    if (index == 0) {
+      addNotes(port, name, service + suffix, !suffix.isEmpty());
+    }
+  }
+
+  private void addNotes(ContainerPort port, Label name, String service, boolean hasSuffix) {
     if (traefik == null && port.equals(NONE)) {
       problems.add(
           explain
@@ -241,13 +266,13 @@ final class ContainerServices {
                   "if it accepts connections, publish its port, or name it in a label like SERVICE_80_NAME"));
     } else if (traefik != null
         && traefik.usesDefaultRule(port)
-        && (name.isVariable() || !suffix.isEmpty())) {
+        && (name.isVariable() || hasSuffix)) {
       problems.add(
           explain
               .of(Severity.NOTE, ProblemCode.CONTAINER_LABEL_INVALID, "has a router without a rule")
               .because(
                   "Traefik's default rule gets the name %s, where its Docker provider has %s"
-                      .formatted(SafeText.quote(service + suffix), container.defaultName()))
+                      .formatted(SafeText.quote(service), container.defaultName()))
               .fix("add the label traefik.http.routers.NAME.rule"));
     }
   }

@@ -3,6 +3,7 @@ package io.github.serfhandler.docker;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.docker.ContainerServices.Host;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
@@ -63,6 +64,19 @@ class ContainerServicesTest {
 
   private static TestContainer web(String... labels) {
     return new TestContainer("app", labels).port("80/tcp", "0.0.0.0:32768", ":::32769");
+  }
+
+  @Test
+  void registersOnePortUnderSeveralNames() {
+    TestContainer container =
+        web("SERVICE_NAME=orders, shop/billing,orders", "SERVICE_TAGS=v2", "traefik.enable=true");
+    assertThat(endpoints(container)).containsExactly("orders:32768", "shop/billing:32768");
+
+    List<LocalService> services = of(container).services;
+    assertThat(services).map(LocalService::id).containsExactly("web1:app:80", "web1:app:80-2");
+    assertThat(services).map(one -> Listing.nameOf(one.id())).containsOnly("app");
+    assertThat(services.get(0).tags()).contains("v2", "traefik.enable=true");
+    assertThat(services.get(1).tags()).containsExactly("v2");
   }
 
   @Test
@@ -186,6 +200,7 @@ class ContainerServicesTest {
   @CsvSource({
     "SERVICE_NAME=bank/web, SERVICE_NAME",
     "SERVICE_NAME=shop/, SERVICE_NAME",
+    "'SERVICE_NAME=orders,', SERVICE_NAME",
     "SERVICE_80_NAME=shop/a/b, SERVICE_80_NAME",
     "SERVICE_99999_NAME=a, SERVICE_99999_NAME",
     "SERVICE_CHECK_HTTP=@other.test/, SERVICE_CHECK_HTTP",

@@ -118,6 +118,14 @@ class ContainersIT {
   }
 
   @Test
+  void registersOnePortUnderSeveralNames() {
+    cluster.run("shop1", "-p 80 -l SERVICE_NAME=orders,billing");
+
+    awaitReachable("orders", cluster.endpoint("shop1"), "shop1");
+    awaitReachable("billing", cluster.endpoint("shop1"), "shop1");
+  }
+
+  @Test
   void reportsPortsThatOtherMachinesCannotReach() {
     cluster.run("unpublished", "--expose 80 -l SERVICE_NAME=web");
     cluster.run("loopback", "-p 127.0.0.1::80 -l SERVICE_NAME=web");

@@ -24,9 +24,10 @@ final class HostPort {
    */
   static InetSocketAddress parse(String target) {
     try {
-      URI uri = URI.create("tcp://" + target);
+      String plain = withPlainIpv4(target);
+      URI uri = URI.create("tcp://" + plain);
       InetSocketAddress endpoint = of(uri, 0);
-      if (endpoint.getPort() > 0 && target.equals(uri.getRawAuthority())) {
+      if (endpoint.getPort() > 0 && plain.equals(uri.getRawAuthority())) {
         return endpoint;
       }
     } catch (IllegalArgumentException e) {
@@ -35,6 +36,11 @@ final class HostPort {
     throw new IllegalArgumentException(
         SafeText.quote(CheckSecrets.withoutSecrets(target))
             + " is not HOST:PORT; use a value such as 127.0.0.1:5432");
+  }
+
+  /** Removes brackets around an IPv4 host, which Go programs such as fabio write. */
+  static String withPlainIpv4(String target) {
+    return target.replaceFirst("^(\\w+://)?\\[([\\d.]+)]", "$1$2");
   }
 
   /**

@@ -154,7 +154,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
               + " the value Basic and the base64 of USER:PASSWORD");
     }
     try {
-      URI uri = URI.create(escaped(url));
+      URI uri = URI.create(escaped(HostPort.withPlainIpv4(url)));
       InetSocketAddress unused = endpoint(uri);
       if ("http".equalsIgnoreCase(uri.getScheme()) || isEncrypted(uri)) {
         return uri;

@@ -58,6 +58,8 @@ class HttpCheckTest {
     assertThat(check.redirect("HTTP/1.1 302 Found\r\nLocation: /x?m=log in\r\n\r\n"))
         .hasValueSatisfying(next -> assertThat(next.uri()).hasToString("http://a/x?m=log%20in"));
     assertThat(CheckSecrets.hide(spec, "no ?q=%7Ba%7Cb%7D%20%22c%22")).isEqualTo("no ?***");
+    assertThat(HttpCheck.parse("http://[10.0.0.1]:9998/h")).hasToString("http://10.0.0.1:9998/h");
+    assertThat(HostPort.parse("[10.0.0.1]:9998")).isEqualTo(HostPort.parse("10.0.0.1:9998"));
     assertThatThrownBy(() -> HttpCheck.parse("http://a/ ")).hasMessageContaining("is not a URL");
     assertThatThrownBy(() -> HttpCheck.parse("http://a/\n")).hasMessageContaining("is not a URL");
   }
