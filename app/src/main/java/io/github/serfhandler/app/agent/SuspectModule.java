@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.status.SuspectChanges;
 import io.github.serfhandler.config.Replica;
@@ -7,7 +8,9 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.definition.LocalService;
 import java.time.Duration;
+import java.util.stream.Collectors;
 
 /** Reports the configuration changes that preceded the failure of a service. */
 final class SuspectModule implements AgentModule {
@@ -23,6 +26,10 @@ final class SuspectModule implements AgentModule {
     this.queries = queries;
     this.file = context.stateFile(SuspectChanges.FILE);
     this.saved = file.read(JsonObject.EMPTY, suspects::restore);
+    suspects.configure(
+        context.settings().value(SettingsTable.SERVICES).stream()
+            .map(LocalService::name)
+            .collect(Collectors.toSet()));
   }
 
   @Override

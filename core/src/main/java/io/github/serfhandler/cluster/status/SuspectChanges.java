@@ -110,9 +110,31 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   @GuardedBy("this")
   private Catalog catalog = Catalog.EMPTY;
 
+  /** The names of the services in the settings, without their products. */
+  @GuardedBy("this")
+  private Set<String> configured = Set.of();
+
+  /** The services that the last reload removed from the settings, and that are still listed. */
+  @GuardedBy("this")
+  private final Set<String> withdrawn = new HashSet<>();
+
   SuspectChanges(InstantSource clock) {
     this.clock = clock;
     DiskAccess.forbidUnder(this);
+  }
+
+  /** Sets the names of the services in the settings. Removing one there is not a failure. */
+  public synchronized void configure(Set<String> names) {
+    withdrawn.clear();
+    for (String service : services.keySet()) {
+      String name = service.substring(service.indexOf('/') + 1);
+      if (configured.contains(name) && !names.contains(name)) {
+        withdrawn.add(service);
+      }
+    }
+    services.keySet().removeAll(withdrawn);
+    configured = Set.copyOf(names);
+    inputs.fire();
   }
 
   /** Follows the subscription and the local instances. Does not block. */
@@ -133,6 +155,8 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
       services.computeIfAbsent(name, any -> new InstanceLoss());
       states.computeIfAbsent(name, any -> new ArrayList<>()).addAll(states(self, one));
     }
+    withdrawn.retainAll(states.keySet());
+    services.keySet().removeAll(withdrawn);
     services.forEach((name, loss) -> loss.observe(states.getOrDefault(name, List.of()), now));
     List<?> next = List.of(states, snapshot.subscription().products());
     if (!next.equals(observed)) {

@@ -6,13 +6,14 @@ import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.render.PrometheusRenderer;
 import io.github.serfhandler.util.Utf8Buffer;
+import java.util.function.BooleanSupplier;
 
 /** The routes for monitoring: metrics, targets for Prometheus, and health. Stateless. */
 public final class MonitoringRoutes {
   private MonitoringRoutes() {}
 
   /** Adds the routes to a server. */
-  public static void add(HttpServer server, Metrics metrics) {
+  public static void add(HttpServer server, Metrics metrics, BooleanSupplier hasCaughtUp) {
     server.route(
         "GET",
         "/metrics",
@@ -37,7 +38,11 @@ public final class MonitoringRoutes {
         "/health/ready",
         request -> {
           Snapshot unused = snapshot(metrics);
-          return ServerResponse.text(200, "ready").now();
+          return hasCaughtUp.getAsBoolean()
+              ? ServerResponse.text(200, "ready").now()
+              : ServerResponse.text(
+                      503, "still catching up with the configuration of the other nodes")
+                  .now();
         });
     metrics.source(
         "http",

@@ -167,6 +167,22 @@ class SuspectChangesTest {
   }
 
   @Test
+  void ignoresAServiceThatWasRemovedFromTheSettings() throws InterruptedException {
+    suspects.configure(Set.of("web"));
+    publish(2, "unrelated");
+    suspects.configure(Set.of("web", "other"));
+    assertThat(failCheck()).as("it is still in the settings").endsWith("--to=1");
+
+    suspects.configure(Set.of("other"));
+    assertThat(failCheck()).as("it is still listed").isEmpty();
+    see("");
+    assertThat(report()).isEmpty();
+
+    see("", UP);
+    assertThat(failCheck()).as("an application has registered it").endsWith("--to=1");
+  }
+
+  @Test
   void ignoresDrainsAndReplacedInstances() throws InterruptedException {
     publish(2, "other");
     see("", UP + ",shop/web:81");

@@ -37,6 +37,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,9 @@ final class ApiService implements PortService {
   private boolean isRenewed = true;
 
   private volatile List<Problem> certificateProblems = List.of();
+
+  /** The latest wait for the other nodes' configuration; false if none has succeeded. */
+  private volatile CompletableFuture<Boolean> catchUp = CompletableFuture.completedFuture(false);
 
   /**
    * Creates the API without opening its listeners.
@@ -149,7 +153,7 @@ final class ApiService implements PortService {
       CommandRoutes.add(server, network.services, network::statusFile, publisher);
       relay.addTo(server);
     }
-    MonitoringRoutes.add(server, network.metrics);
+    MonitoringRoutes.add(server, network.metrics, () -> hasCaughtUp(publisher.get()));
     api.addTo(server);
     clusterEndpoints.addTo(server);
     registration.addTo(server);
@@ -161,6 +165,20 @@ final class ApiService implements PortService {
                 "serf_handler_http_waiting_requests",
                 "Number of blocking HTTP API queries that are waiting for a change.",
                 server.waiting()));
+  }
+
+  /**
+   * Returns whether this node has once had the other nodes' configuration. It stays ready when it
+   * catches up again, so that a join does not restart the applications that depend on it.
+   */
+  private boolean hasCaughtUp(@Nullable LocalPublisher publisher) {
+    if (publisher == null) {
+      return true; // This node does not fetch configuration.
+    }
+    if (!catchUp.getNow(true)) {
+      catchUp = publisher.caughtUp(product -> true);
+    }
+    return catchUp.getNow(false);
   }
 
   @Override

@@ -165,7 +165,9 @@ final class KeyWriter implements AutoCloseable {
     for (String lock : List.of("acquire", "release")) {
       if (request.query().containsKey(lock)) {
         throw new HttpException(
-            501, lock + ": sessions and locks are not supported; use ?cas=N instead");
+            501,
+            lock
+                + ": sessions and locks are not supported; use a lock of your database or of etcd");
       }
     }
   }
