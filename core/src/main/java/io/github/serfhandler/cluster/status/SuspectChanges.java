@@ -17,6 +17,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
@@ -42,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -114,7 +116,10 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   @GuardedBy("this")
   private Set<String> configured = Set.of();
 
-  /** The services that the last reload removed from the settings, and that are still listed. */
+  /**
+   * The services that the last reload or restart removed from the settings, and that are still
+   * listed.
+   */
   @GuardedBy("this")
   private final Set<String> withdrawn = new HashSet<>();
 
@@ -418,6 +423,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     return JsonObject.builder()
         .put("changes", Json.toArray(changes, RecentChange::json))
         .put("services", Json.toObject(services, InstanceLoss::json))
+        .put("configured", JsonArray.ofTexts(List.copyOf(new TreeSet<>(configured))))
         .build();
   }
 
@@ -426,6 +432,11 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     if (catalog.nodes().isEmpty() && changes.isEmpty() && saved.member("changes").isPresent()) {
       changes.addAll(Json.toList(saved.required("changes"), RecentChange::parse));
       services.putAll(Json.toMap(saved.required("services"), InstanceLoss::parse));
+      configured =
+          saved
+              .member("configured")
+              .map(names -> Set.copyOf(Json.toList(names, JsonValue::asText)))
+              .orElse(Set.of());
     }
     return saved;
   }

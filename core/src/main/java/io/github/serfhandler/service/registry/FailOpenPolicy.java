@@ -10,6 +10,7 @@ import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  * has failed alone if another one is still healthy when a shared cause would have been detected
  * there too. That grace period is two check intervals plus one second, and longer if the checks of
  * the other instance are slower or the failure was confirmed early. The instances of an
- * active/standby service are always excluded.
+ * active/standby service are always excluded. So is an instance whose process has evidently been
+ * replaced: another ID of the service has registered on this node since the failure, and is
+ * healthy.
  *
  * <p>Example with an interval of 10 s and an explicit {@code fall}: db1 becomes critical at
  * 12:00:00. If db2 becomes critical by 12:00:21, both stay in rotation. Otherwise db1 is excluded
@@ -123,9 +126,13 @@ final class FailOpenPolicy {
     isUndecided = failedAlone.size() < ids.size();
     deadline = null;
     boolean isChanged = false;
+    Map<String, Instant> newest = isUndecided ? newestHealthy() : Map.of();
     for (Map.Entry<Registration, Long> entry : failing.entrySet()) {
       Registration one = entry.getKey();
       long since = failingSince.computeIfAbsent(one.id(), id -> now);
+      if (hasFailedBefore(one, newest.getOrDefault(one.name(), Instant.MIN))) {
+        isChanged |= failedAlone.add(one.id());
+      }
       long lag = failedAlone.contains(one.id()) ? -1 : lagOfHealthyPeer(one);
       if (lag < 0) {
         recoveredAt.remove(one.id());
@@ -150,6 +157,24 @@ final class FailOpenPolicy {
       }
     }
     return isChanged;
+  }
+
+  /** Returns when the newest healthy instance of each local service was registered. */
+  private Map<String, Instant> newestHealthy() {
+    Map<String, Instant> newest = new HashMap<>();
+    for (Registration one : registrations.all()) {
+      if (!one.checks.all().isEmpty() && one.checks.worst().isHealthy()) {
+        newest.merge(one.name(), one.checks.added, (a, b) -> a.isAfter(b) ? a : b);
+      }
+    }
+    return newest;
+  }
+
+  private static boolean hasFailedBefore(Registration service, Instant time) {
+    return service.checks.all().stream()
+        .anyMatch(
+            check ->
+                check.status() == HealthStatus.CRITICAL && check.state().since().isBefore(time));
   }
 
   /** Returns the nanoseconds until {@link #update} has to be called again. */

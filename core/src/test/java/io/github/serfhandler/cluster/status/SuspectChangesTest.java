@@ -173,6 +173,7 @@ class SuspectChangesTest {
     suspects.configure(Set.of("web", "other"));
     assertThat(failCheck()).as("it is still in the settings").endsWith("--to=1");
 
+    restart();
     suspects.configure(Set.of("other"));
     assertThat(failCheck()).as("it is still listed").isEmpty();
     see("");

@@ -339,6 +339,29 @@ class FailOpenPolicyTest {
     assertThat(inRotationWhenAllFail()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void excludesAnInstanceOnlyIfASuccessorHasRegisteredSinceItsFailure(boolean isSuccessor) {
+    peer(FAILING);
+    registerAt(5001);
+    report("5001", PASSING);
+    if (isSuccessor) {
+      report("5001", CRITICAL);
+    }
+    registerAt(5002);
+    report("5001", CRITICAL);
+    report("5002", PASSING, CRITICAL);
+
+    assertThat(inRotationWhenAllFail())
+        .isEqualTo(isSuccessor ? List.of("n1", "n2") : List.of("n1", "n1", "n2"));
+  }
+
+  private void registerAt(int port) {
+    String body = "{'ID': '%1$d', 'Name': 'db', 'Port': %1$d, 'Check': {'TTL': '10m'}}";
+    byte[] json = body.formatted(port).replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    services.registrar().register(RegistrationBody.of(json).service("shop", null), Owner.TRUSTED);
+  }
+
   /** Reports the results of a TTL check, one every two seconds. */
   private void report(String id, HealthStatus... results) {
     for (HealthStatus status : results) {
