@@ -1,6 +1,7 @@
 package io.github.serfhandler.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,8 @@ class LongPollsTest {
   void releasesTheSlotAfterAChangeOrTheTimeout() {
     CompletableFuture<Boolean> changed = waiting.start(Sender.UNKNOWN, LONG);
     assertThat(waiting.start(Sender.UNKNOWN, Duration.ofMillis(1)).join()).isFalse();
-    assertThat(waiting.size()).isEqualTo(1);
+    // The timer's thread may wake this one before it releases the slot.
+    await().until(() -> waiting.size() == 1);
     changed.complete(true);
     assertThat(waiting.size()).isZero();
   }

@@ -87,7 +87,7 @@ final class SettingsPage {
         ```
         systemctl reload serf-handler
         ```
-        This command checks the settings file and then sends SIGHUP to the daemon. If the file has an error, or the Serf agent rejects the RPC key, the previous settings stay in effect, the reload fails, and `status` shows the reason.
+        This command checks the settings file and then sends SIGHUP to the daemon. If the file has an error, or the Serf agent rejects the RPC key, the previous settings stay in effect, the reload fails, and `journalctl -u serf-handler` shows the reason.
 
         On SIGHUP, `agent`, `render` and `watch` reread the settings, secrets, handler JARs, templates and schemas, and log the changed settings. Running handlers [finish first](handlers.md#stop-and-reload).
 
