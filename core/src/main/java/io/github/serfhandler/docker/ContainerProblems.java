@@ -8,6 +8,7 @@ import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +28,17 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
   }
 
   /** Returns the problems of the labels that have no effect, or cannot work across hosts. */
-  List<Problem> ineffectiveLabels(@Nullable TraefikPorts traefik) {
+  List<Problem> ineffectiveLabels(@Nullable TraefikPorts traefik, Set<Integer> registeredPorts) {
     List<Problem> found = new ArrayList<>();
+    container
+        .services()
+        .checkOfOtherPort(registeredPorts)
+        .map(
+            key ->
+                label("has a check that is ignored")
+                    .because(quote(key) + " names a port that is not registered as a service")
+                    .fix("to check another port than the service's, use Docker's HEALTHCHECK"))
+        .ifPresent(found::add);
     container.services().unsupportedChecks().stream()
         .findFirst()
         .map(

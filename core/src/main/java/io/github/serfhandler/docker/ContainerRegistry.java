@@ -131,13 +131,17 @@ final class ContainerRegistry {
   /** Removes a container that has ended with this exit status, or is stopping (status 0). */
   void ended(String id, int status) {
     Entry entry = entries.get(id);
-    // Podman does not announce a stop signal.
-    if (entry != null && status > 0 && status != ENDED_BY_SIGTERM) {
+    if (entry != null && isCrash(status)) {
       String reason =
           "the container %s has ended with status %d".formatted(entry.container.name(), status);
       entry.registered.forEach(service -> registrar.crashed(service.id(), reason));
     }
     remove(id);
+  }
+
+  /** Returns whether an exit status is a failure. Podman does not announce a stop signal. */
+  static boolean isCrash(int status) {
+    return status > 0 && status != ENDED_BY_SIGTERM;
   }
 
   /** Removes a container that is not running. */

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 
 /**
  * Remembers what an inspection does not show about each container: whether it is stopping, whether
- * it is in a crash loop, and its health before the engine restarted. The state is saved, so it
- * survives a reload or restart of the daemon. Not thread-safe.
+ * it has crashed or is in a crash loop, and its health before the engine restarted. The state is
+ * saved, so it survives a reload or restart of the daemon. Not thread-safe.
  *
  * <p>A run lasts from a start of the container to its end. The stop signal and the health belong to
  * one run. For example, Docker 25 reports a healthy container as "starting" after a live restore,
@@ -47,6 +47,7 @@ final class ContainerRuns {
     long exitStatus;
     long stopSignal;
     boolean isLoop;
+    boolean hasCrashed; // It has failed without a stop signal, and Docker does not restart it.
     boolean isNew; // False for a run that was loaded from the file.
 
     static Run parse(JsonValue json) {
@@ -60,7 +61,13 @@ final class ContainerRuns {
       run.exitStatus = json.required("exit_status").asLong();
       run.stopSignal = json.required("stop_signal").asLong();
       run.isLoop = json.required("loop").asBoolean();
+      run.hasCrashed = json.member("crashed").map(JsonValue::asBoolean).orElse(false);
       return run;
+    }
+
+    /** Returns whether the run has ended, and need not be reported. */
+    boolean isOver() {
+      return ended != 0 && !hasCrashed;
     }
 
     JsonObject json() {
@@ -74,6 +81,7 @@ final class ContainerRuns {
           .put("exit_status", exitStatus)
           .put("stop_signal", stopSignal)
           .put("loop", isLoop)
+          .put("crashed", hasCrashed)
           .build();
     }
   }
@@ -94,14 +102,15 @@ final class ContainerRuns {
 
   /** Forgets the containers that have ended, and writes the file if its content has changed. */
   void save() {
-    runs.values().removeIf(run -> run.ended != 0 && !isWithin(ENDED, run.ended));
+    runs.values().removeIf(run -> run.isOver() && !isWithin(ENDED, run.ended));
     text = Json.toObject(runs, Run::json).compact() + "\n";
     writer.request();
   }
 
   /** Returns whether a health status must be reported repeatedly, or an ended run will expire. */
   boolean needsTimer() {
-    return runs.values().stream().anyMatch(run -> !run.health.isEmpty() || run.ended != 0);
+    return runs.values().stream()
+        .anyMatch(run -> run.isOver() || (run.ended == 0 && !run.health.isEmpty()));
   }
 
   /** Makes {@link #save} write in the background. */
@@ -131,6 +140,8 @@ final class ContainerRuns {
         isNewRun || !container.health().equals("starting") ? container.health() : run.health;
     run.ended = container.isRunning() || isWaiting ? 0 : scheduler.clock().millis();
     run.exitStatus = container.isRunning() ? run.exitStatus : container.exitStatus();
+    run.hasCrashed =
+        run.ended != 0 && run.signalled == 0 && ContainerRegistry.isCrash(container.exitStatus());
     run.name = container.name();
     run.started = container.startedAt();
     run.restarts = container.restarts();
@@ -160,6 +171,11 @@ final class ContainerRuns {
                 running.contains(id) || run.ended != 0 ? run.ended : scheduler.clock().millis());
   }
 
+  /** Returns the IDs of the containers that have crashed, and have not been removed or started. */
+  List<String> crashed() {
+    return runs.keySet().stream().filter(id -> of(id).hasCrashed).toList();
+  }
+
   void forget(String id) {
     runs.remove(id);
   }
@@ -177,19 +193,20 @@ final class ContainerRuns {
     return Math.abs(scheduler.clock().millis() - time) < period.toMillis();
   }
 
-  /** Returns the crash loops. Such containers are hardly ever registered, so no check fails. */
+  /** Returns the crashes and crash loops. Such containers are not registered, so no check fails. */
   List<Problem> problems() {
     return runs.values().stream()
-        .filter(run -> run.isLoop && isWithin(LOOP, run.restarted))
+        .filter(run -> run.hasCrashed || (run.isLoop && isWithin(LOOP, run.restarted)))
         .map(ContainerRuns::problem)
         .toList();
   }
 
   private static Problem problem(Run run) {
     return Problem.warning(
-            ProblemCode.CONTAINER_CRASHING, "the container " + run.name + " keeps ending")
+            ProblemCode.CONTAINER_CRASHING,
+            "the container " + run.name + (run.hasCrashed ? " has crashed" : " keeps ending"))
         .because("it last ended with status " + run.exitStatus)
-        .fix("see: docker logs " + run.name)
+        .fix((run.hasCrashed ? "start or remove it; " : "") + "see: docker logs " + run.name)
         .naming(run.name);
   }
 }

@@ -23,6 +23,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -179,7 +180,8 @@ final class ContainerServices {
                 /* mayOnlyRedirect= */ false));
       }
     }
-    problems.addAll(explain.ineffectiveLabels(routed));
+    Set<Integer> numbers = ports.stream().map(ContainerPort::number).collect(Collectors.toSet());
+    problems.addAll(explain.ineffectiveLabels(routed, numbers));
   }
 
   private boolean isReachable(ContainerPort port) {

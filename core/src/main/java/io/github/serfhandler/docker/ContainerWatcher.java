@@ -295,6 +295,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
         listFailure = "";
         hasNewListing = true;
         runs.listed(running.keySet());
+        changed.addAll(runs.crashed()); // Their removal may have been missed.
         unlabelled.retainAll(running.keySet());
         failures.keySet().retainAll(running.keySet());
         for (String id : registry.ids()) {

@@ -142,6 +142,16 @@ final class ServiceLabels {
         .toList();
   }
 
+  /** Returns the name of a label that asks for a check of a port other than these. */
+  Optional<String> checkOfOtherPort(Set<Integer> ports) {
+    return byPort.tailMap(1, true).entrySet().stream()
+        .filter(port -> !ports.contains(port.getKey()) && !ignores(port.getKey()))
+        .flatMap(port -> port.getValue().entrySet().stream())
+        .filter(label -> label.getKey().startsWith("check_"))
+        .map(label -> label.getValue().name())
+        .findFirst();
+  }
+
   /**
    * Returns the check of a TCP port in the form of Consul's API. A label chooses only the path, and
    * redirects are not followed, so the check connects to nothing but the given endpoint.

@@ -92,6 +92,30 @@ class ContainerRunsTest {
     assertThat(runs.stops(new ContainerEvent(kind, "web", 15, 1_000_000_001))).isTrue();
   }
 
+  private void exit(int status) {
+    inspect(web.state("Running", "false").state("ExitCode", Integer.toString(status)));
+  }
+
+  @Test
+  void reportsACrashUntilTheContainerStartsAgain() {
+    inspect(web);
+    exit(1);
+    reloadAfter(3600);
+    assertThat(runs.problems()).map(Problem::text).containsExactly("the container web has crashed");
+    assertThat(runs.needsTimer()).isFalse();
+    inspect(web.state("Running", "true").state("StartedAt", "\"2026-01-01T01:00:00Z\""));
+    assertThat(runs.problems()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 137, 143})
+  void aStopIsNoCrashWhateverTheExitStatus(int status) {
+    inspect(web);
+    assertThat(runs.stops(new ContainerEvent(Kind.SIGNALLED, "web", 15, 0))).isTrue();
+    exit(status);
+    assertThat(runs.problems()).isEmpty();
+  }
+
   @Test
   void reportsACrashLoopUntilTheContainerHasRunForAWhile() {
     inspect(web);

@@ -67,6 +67,17 @@ class ContainerServicesTest {
   }
 
   @Test
+  void reportsACheckOfAPortThatIsNoService() {
+    ContainerServices found =
+        of(web("SERVICE_80_NAME=web", "SERVICE_81_CHECK_HTTP=/health").port("81/tcp", ":1"));
+    assertThat(found.services).hasSize(1);
+    assertThat(found.problems)
+        .singleElement()
+        .asString()
+        .contains("SERVICE_81_CHECK_HTTP", "HEALTHCHECK");
+  }
+
+  @Test
   void registersOnePortUnderSeveralNames() {
     TestContainer container =
         web("SERVICE_NAME=orders, shop/billing,orders", "SERVICE_TAGS=v2", "traefik.enable=true");

@@ -118,6 +118,20 @@ class ContainersIT {
   }
 
   @Test
+  void reportsACrashButNotAStopUntilTheContainerIsRemoved() {
+    cluster.run("stopped", "-p 80 -l SERVICE_NAME=web");
+    cluster.awaitInRotation("web", cluster.endpoint("stopped"));
+    cluster.docker().run("stop", "--time=0", "stopped");
+    cluster.run("broken", "-p 80 -l SERVICE_NAME=web --entrypoint sh", "-c", "exit 3");
+
+    cluster.awaitProblem("container_crashing", "broken has crashed", "status 3");
+    assertThat(cluster.problems("container_crashing")).hasSize(1);
+
+    cluster.docker().run("rm", "broken");
+    Waiting.until("its end", () -> assertThat(cluster.problems("container_crashing")).isEmpty());
+  }
+
+  @Test
   void registersOnePortUnderSeveralNames() {
     cluster.run("shop1", "-p 80 -l SERVICE_NAME=orders,billing");
 
