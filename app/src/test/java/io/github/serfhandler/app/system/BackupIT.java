@@ -100,6 +100,24 @@ class BackupIT {
   }
 
   @Test
+  void theDocumentedCommandsReturnARunningClusterToTheBackup() throws IOException {
+    String page = Files.readString(Path.of("../docs/how-to/back-up-and-restore.md"));
+    List<String> commands = MarkdownBlocks.of(page, "sh");
+    String contents = "serf-handler config export | jq 'map(del(.version))'";
+    node.config("set p changed a=old").assertDone();
+    node.config("set p deleted a=old").assertDone();
+    String before = done(contents).out();
+    done(commands.get(0));
+    node.config("set p changed a=new").assertDone();
+    node.config("delete p deleted").assertDone();
+    node.config("set p added a=new").assertDone();
+
+    done(commands.get(commands.size() - 1));
+
+    assertThat(done(contents).out()).isEqualTo(before);
+  }
+
+  @Test
   void exportFailsOnAFullDiskAndOnAClosedPipe() {
     shell("serf-handler config export >/dev/full").assertFailed("the export is incomplete");
     assertThat(done("set +e; (serf-handler config export; echo status $? >&2) | true").err())

@@ -224,10 +224,8 @@ final class TokenJoin {
     throw MemberChecks.nameTaken(
         namesake.name(),
         Addresses.text(other),
-        namesake.status() == MemberStatus.FAILED
-            ? ", or if this machine replaces that failed node, first run on any member: serf-handler remove "
-                + namesake.name()
-            : "");
+        ", or if this machine replaces that node, shut that one down and run on any member: serf-handler remove "
+            + namesake.name());
   }
 
   private void connect(Handover handover) throws InterruptedException {
