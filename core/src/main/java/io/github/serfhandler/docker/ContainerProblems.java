@@ -37,7 +37,7 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
             key ->
                 label("has a check that is ignored")
                     .because(quote(key) + " names a port that is not registered as a service")
-                    .fix("to check another port than the service's, use Docker's HEALTHCHECK"))
+                    .fix("to check a port other than the service's, use Docker's HEALTHCHECK"))
         .ifPresent(found::add);
     container.services().unsupportedChecks().stream()
         .findFirst()

@@ -102,7 +102,11 @@ final class ContainerRuns {
 
   /** Forgets the containers that have ended, and writes the file if its content has changed. */
   void save() {
-    runs.values().removeIf(run -> run.isOver() && !isWithin(ENDED, run.ended));
+    List<Run> over =
+        runs.values().stream().filter(run -> run.isOver() && !isWithin(ENDED, run.ended)).toList();
+    over.forEach(run -> run.isLoop = false);
+    // A new connection replays recent events, and a forgotten stop would then look like a crash.
+    runs.values().removeIf(run -> over.contains(run) && !isWithin(STOPPING, run.signalled));
     text = Json.toObject(runs, Run::json).compact() + "\n";
     writer.request();
   }

@@ -114,6 +114,9 @@ class ContainerRunsTest {
     assertThat(runs.stops(new ContainerEvent(Kind.SIGNALLED, "web", 15, 0))).isTrue();
     exit(status);
     assertThat(runs.problems()).isEmpty();
+    reloadAfter(30);
+    exit(status);
+    assertThat(runs.problems()).as("after the events are replayed").isEmpty();
   }
 
   @Test
