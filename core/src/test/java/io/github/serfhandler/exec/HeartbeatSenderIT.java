@@ -88,16 +88,35 @@ class HeartbeatSenderIT {
   void doesNotDelayARestartThatAHandlerWaitsFor() throws Exception {
     String socket = folder.resolve("notify").toString();
     BufferedReader systemd = listen(socket);
-    try (HeartbeatSender sender = new HeartbeatSender(socket, "45000000")) {
-      assertThat(sender.connectAndSend()).isEmpty();
-      assertHeartbeat(systemd);
-      stopReceivers();
-      assertThat(SelfRestart.hasOnlyRestartChildren()).isFalse();
-      Assumptions.assumeTrue(ProcessHandle.current().children().count() == 1);
-      Path systemctl = Files.copy(Path.of("/bin/sh"), folder.resolve("systemctl"));
-      receivers.add(
-          new ProcessBuilder(systemctl.toString(), "-s", "restart", "serf-handler").start());
-      assertThat(SelfRestart.hasOnlyRestartChildren()).isTrue();
+    Path systemctl = Files.copy(Path.of("/bin/sh"), folder.resolve("systemctl"));
+    Process daemon =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                RestartingDaemon.class.getName(),
+                socket,
+                systemctl.toString())
+            .redirectErrorStream(true)
+            .start();
+    receivers.add(daemon);
+
+    assertHeartbeat(systemd);
+    daemon.getOutputStream().close();
+    assertThat(daemon.inputReader().lines()).containsExactly("before: false", "after: true");
+  }
+
+  /** Runs in its own JVM, which has no child processes of other tests. */
+  static final class RestartingDaemon {
+    public static void main(String[] args) throws IOException, InterruptedException {
+      try (HeartbeatSender sender = new HeartbeatSender(args[0], "45000000")) {
+        sender.connectAndSend().ifPresent(System.out::println);
+        int unused = System.in.read();
+        System.out.println("before: " + SelfRestart.hasOnlyRestartChildren());
+        Process restart = new ProcessBuilder(args[1], "-s", "restart", "serf-handler").start();
+        System.out.println("after: " + SelfRestart.hasOnlyRestartChildren());
+        restart.destroy();
+      }
     }
   }
 

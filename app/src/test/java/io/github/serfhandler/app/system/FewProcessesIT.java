@@ -3,6 +3,7 @@ package io.github.serfhandler.app.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.app.OtherUser;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
@@ -30,15 +31,8 @@ class FewProcessesIT {
   @TempDir Path temp;
 
   private void asUser(ProcessBuilder builder) {
-    List<String> user =
-        List.of(
-            "prlimit",
-            "--nproc=" + MAX,
-            "setpriv",
-            "--reuid=" + USER,
-            "--regid=" + USER,
-            "--clear-groups");
-    builder.command().addAll(0, user);
+    OtherUser.become(USER, builder);
+    builder.command().addAll(0, List.of("prlimit", "--nproc=" + MAX));
     builder.directory(temp.toFile());
   }
 
@@ -56,7 +50,6 @@ class FewProcessesIT {
     assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "run as root");
     // In a world-writable directory such as /tmp, the daemon needs a thread to open files.
     Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxrwxrwx"));
-    assumeTrue(programs.run(this::asUser, "--version").status() == 0, "others may not read here");
     Path file = temp.resolve("services.json");
     try (FakeAgent serf =
         FakeAgent.start().members(FakeMember.named("n1").withTag("svc", "p/a:1"))) {

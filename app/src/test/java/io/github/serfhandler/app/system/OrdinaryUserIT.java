@@ -3,6 +3,7 @@ package io.github.serfhandler.app.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.app.OtherUser;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
@@ -39,11 +40,9 @@ class OrdinaryUserIT {
   @TempDir private Path temp;
 
   @BeforeEach
-  void needsRootAndAProgramThatOthersMayRead() throws IOException {
+  void needsRoot() throws IOException {
     assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "run as root");
     Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxr-xr-x"));
-    PackagedProgram version = programs.run(builder -> as(USER, builder), "--version");
-    assumeTrue(version.status() == 0, "another user may not read the program here");
     writeSecret("rpc.key", KEY);
   }
 
@@ -54,9 +53,7 @@ class OrdinaryUserIT {
   }
 
   private void as(int user, ProcessBuilder builder) {
-    builder
-        .command()
-        .addAll(0, List.of("setpriv", "--reuid=" + user, "--regid=" + user, "--clear-groups"));
+    OtherUser.become(user, builder);
     builder.directory(temp.toFile());
   }
 

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.app.OtherUser;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
@@ -37,11 +38,9 @@ class RootBesideServiceIT {
   @TempDir Path temp;
 
   @BeforeEach
-  void needsRootAndAProgramThatOthersMayRead() throws IOException {
+  void needsRoot() throws IOException {
     assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "run as root");
     Path unused = Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxr-xr-x"));
-    PackagedProgram version = programs.run(builder -> asService(builder, temp), "--version");
-    assumeTrue(version.status() == 0, "another user may not read the program here");
   }
 
   private static void asService(ProcessBuilder builder, Path directory) {
@@ -49,9 +48,7 @@ class RootBesideServiceIT {
   }
 
   private static void asUser(int user, ProcessBuilder builder, Path directory) {
-    builder
-        .command()
-        .addAll(0, List.of("setpriv", "--reuid=" + user, "--regid=" + user, "--clear-groups"));
+    OtherUser.become(user, builder);
     builder.directory(directory.toFile());
   }
 
