@@ -19,6 +19,7 @@ import io.github.serfhandler.service.OpenConnections;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.testkit.HeldConnection;
+import io.github.serfhandler.testkit.TestSeed;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -93,7 +94,7 @@ class ConnectionsIT {
   }
 
   static LongStream seeds() {
-    return new Random(Long.getLong("test.seed", 1)).longs(6);
+    return new Random(TestSeed.get()).longs(6);
   }
 
   /** The invariant: a connection ends if, and only if, another instance has become active. */

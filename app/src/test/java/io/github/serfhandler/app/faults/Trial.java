@@ -2,20 +2,22 @@ package io.github.serfhandler.app.faults;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.testkit.TestSeed;
 import java.util.Locale;
 import java.util.Random;
 
 /**
  * One run of a fault: its length, its random numbers and its result. Confined to the test's thread.
  *
- * <p>{@code -Dfaults=full} selects the long form, as {@code ./faults} does. {@code -Dfaults.seed=N}
- * repeats the random numbers of a failed run. With {@code -Dfaults.skip=fail} a fault that cannot
- * be caused here fails the test; {@code ./test} and {@code ./faults} use it where root may create
- * namespaces, so that no fault is skipped because of a missing program or a wrong line.
+ * <p>{@code -Dfaults=full} selects the long form, as {@code ./faults} does. The random numbers come
+ * from {@code -Dfaults.seed=N}, or else from the {@link TestSeed}. With {@code -Dfaults.skip=fail}
+ * a fault that cannot be caused here fails the test; {@code ./test} and {@code ./faults} use it
+ * where root may create namespaces, so that no fault is skipped because of a missing program or a
+ * wrong line.
  */
 final class Trial {
   private final boolean full = "full".equals(System.getProperty("faults"));
-  private final long seed = Long.getLong("faults.seed", System.nanoTime());
+  private final long seed = Long.getLong("faults.seed", TestSeed.get());
   private final Random random = new Random(seed);
   private String result = "";
 
