@@ -35,7 +35,6 @@
     <module>core</module>
     <module>handler-test</module>
     <module>app</module>
-    <module>examples/fleet</module>
     <module>benchmarks</module>
   </modules>
 
@@ -51,7 +50,7 @@
     <!-- The integration tests (*IT) start servers. The profile "integration" runs them. -->
     <skipITs>true</skipITs>
     <!-- JUnit tag expressions that select the tests of a tier; see ./test. An empty one selects all tests. -->
-    <unit.tags/>
+    <unit.tags>!simulation</unit.tags>
     <integration.tags/>
     <!-- How many test classes run at once; 1C is one per core. scripts/testing/testing.sh also considers the memory. -->
     <unit.forks>1C</unit.forks>
@@ -324,7 +323,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
-          <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the CPU time. Only the long simulations use it. -->
+          <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the CPU time. Only the simulations use it. -->
           <argLine>-Xmx512m -XX:TieredStopAtLevel=${unit.compiler.level} -XX:+UseSerialGC -XX:+UseTransparentHugePages</argLine>
           <environmentVariables>
             <!-- The same file names and error texts on every machine. -->
@@ -449,6 +448,22 @@
       </activation>
       <properties>
         <skipITs>false</skipITs>
+      </properties>
+      <!-- The example has no parent, and always runs its integration test. -->
+      <modules>
+        <module>examples/fleet</module>
+      </modules>
+    </profile>
+    <!-- A test that -Dtest names runs whatever its tags are. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <unit.tags/>
       </properties>
     </profile>
     <!-- ./package release takes the sources and the Javadoc without installing them. -->

@@ -1,8 +1,8 @@
-# Runs all tests for each change. For a tag such as v1.0.0, also makes the release and publishes the manual.
+# Runs .ci/run for each change. For a tag such as v1.0.0, also runs ./test long, makes the release and publishes the manual.
 name: test
 on:
   push:
-    branches: ['**']
+    branches: [main]
     tags: ['v*']
   pull_request:
 permissions:
@@ -21,7 +21,7 @@ jobs:
         java: [17, 21, 25]
     name: Debian ${{ matrix.debian }}, Java ${{ matrix.java }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 70
     container:
       image: debian:${{ matrix.debian }}
       # Some tests start a systemd, or have a network of their own.
@@ -47,7 +47,7 @@ jobs:
           restore-keys: maven-${{ matrix.java }}-
       - run: SERF_HANDLER_JAVA_HOME=$JAVA_HOME .ci/run
         # Shorter than the job's, so that the logs of a test that hangs are uploaded too.
-        timeout-minutes: 80
+        timeout-minutes: 60
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
@@ -59,10 +59,14 @@ jobs:
             examples/fleet/target/*-reports
           retention-days: 14
 
+  long:
+    if: startsWith(github.ref, 'refs/tags/v')
+    uses: ./.github/workflows/long.yml
+
   # Without the key: Maven runs the code of plugins. Without caches: a release uses nothing that another run wrote.
   build:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: test
+    needs: [test, long]
     runs-on: ubuntu-latest
     container: debian:12
     steps:

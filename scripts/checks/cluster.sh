@@ -171,7 +171,7 @@ END
 
 skip() {
   echo "${0##*/}: skipped, $1"
-  exit 0
+  exit 77
 }
 
 # Prints the usage and exits if an argument is not one of the known words.

@@ -208,6 +208,10 @@ use_maven_wrapper() {
 build_serf() {
   command -v go >/dev/null || [ -x /usr/local/go/bin/go ] || return 1
   say "found no serf on the PATH; building the included Serf with Go, as $home/target/serf/native/serf"
+  build_included_serf
+}
+
+build_included_serf() {
   built_serf=$("$home/packaging/serf/build") && touch "$built_serf/serf" &&
     ln -sfn "${built_serf##*/}" "$home/target/serf/native" && export PATH="$PATH:$built_serf"
 }

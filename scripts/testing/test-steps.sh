@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Sourced by ./test: runs steps, records their results in target/test, and prints the summary. POSIX sh.
-# Needs $forks, $maven_options, $is_partial, environment.sh, partial-build.sh and testing.sh.
+# Needs $forks, $options, $maven_options, $is_partial, $is_strict, environment.sh, partial-build.sh and testing.sh.
 
 results=target/test
 
@@ -20,15 +20,22 @@ begin() {
   trap 'trap - INT; kill 0' INT
 }
 
+# Adds Maven options for the following steps. The command that reruns a failed test repeats them.
+add_options() { maven_options="$maven_options $*" options="$options $*"; }
+use_system_serf() { uses_system_serf=yes options="$options --system-serf"; }
+
 # step NAME RERUN COMMAND...: runs a command. If it fails, the run continues, and the summary names the
 # step and the command RERUN, which repeats it.
 step() {
   name=$1 rerun=$2
   shift 2
   step_started=$(date +%s)
+  echo "$options" >"$results/$name.options"
   # POSIX sh has no pipefail, so a file records the success.
   { if ("$@") 2>&1 8>&-; then : >"$results/$name.passed"; fi; } | tee "$results/$name.out"
-  if has_passed "$name"; then
+  if has_passed "$name" && [ -f "$results/$name.skipped" ]; then
+    say "$name: skipped"
+  elif has_passed "$name"; then
     say "$name: passed in $(($(date +%s) - step_started)) s"
   else
     say "$name: FAILED after $(($(date +%s) - step_started)) s"
@@ -38,6 +45,33 @@ step() {
 }
 
 has_passed() { [ -f "$results/$1.passed" ]; }
+
+# check NAME COMMAND...: runs a script as a step that counts as one test. A script that cannot run prints
+# "SCRIPT: skipped, REASON" and exits with 77. One that leaves out a part prints "SCRIPT: PART skipped, REASON".
+check() {
+  name=$1
+  shift
+  step "$name" "$*" run_check "$@"
+  : >"$results/$name.options" # A script does not take them.
+}
+
+run_check() {
+  {
+    code=0
+    "$@" 2>&1 || code=$?
+    echo "$code" >"$results/$name.status"
+  } | tee "$results/$name.log"
+  sed -n "s/^check-[a-z-]*: \(.*skipped, \)/skipped\t$name\t\1/p" "$results/$name.log" | sed 's/\tskipped, /\t/' >"$results/$name.tests"
+  if [ "$is_strict" ] && [ -s "$results/$name.tests" ]; then
+    say "$name: with --strict, nothing may be skipped"
+    return 1
+  fi
+  case $(cat "$results/$name.status") in
+    0) printf 'passed\t%s\t\n' "$name" >>"$results/$name.tests" ;;
+    77) [ -s "$results/$name.tests" ] && : >"$results/$name.skipped" ;;
+    *) return 1 ;;
+  esac
+}
 
 # Runs Maven in a step. Prints its progress, and keeps the whole log.
 maven() {
@@ -65,6 +99,7 @@ maven() {
 maven_tests() {
   modules=$1 folders=$(echo "$1" | tr , ' ')
   shift
+  if [ -z "$uses_system_serf" ] && [ -f "$results/serf-directory" ]; then PATH=$(cat "$results/serf-directory"):$PATH; fi
   for module in $folders; do
     rm -rf "$module"/target/*-reports
     order_tests "$module"
@@ -87,6 +122,16 @@ maven_tests() {
   return "$status"
 }
 
+# test_sources -l|-L TAGS NAME: lists the test sources with this name that have (-l) or lack (-L) one of the tags.
+test_sources() { find -- */src/test/java examples/*/src/test/java -path "*/$3.java" -exec grep -E "$1" "@Tag\(\"($2)\"\)" {} + || :; }
+
+# Reads a list of test sources, and fails unless each class has a result. Maven is silent if a filter selects too little.
+expect_results() {
+  sed 's|.*/||; s|\.java$||' | sort -u >"$results/expected-classes"
+  missing=$(cut -f 2 "$results"/*.tests | sed 's/[#$].*//' | sort -u | comm -13 - "$results/expected-classes" | xargs)
+  [ -z "$missing" ] || { say "these classes belong to this tier, but have not run: $missing" && return 1; }
+}
+
 # Waits for the background steps, prints the summary, and ends the script.
 finish() {
   wait
@@ -97,8 +142,6 @@ finish() {
     printf '\n== The end of the output of the step %s\n' "$name"
     grep -v 'Failures: 0, Errors: 0' "$results/$name.out" | tail -n 60
   done <"$results/failed-steps"
-  # The scripts that need root or systemd skip themselves where they cannot run.
-  grep -h '^check-[a-z]*: .*skipped' "$results"/*.out || :
   say "finished in $(($(date +%s) - started)) s"
-  exec scripts/testing/test-summary "$results" "$maven_options"
+  exec scripts/testing/test-summary "$results"
 }

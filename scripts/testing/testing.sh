@@ -9,7 +9,7 @@ export INTEGRATION_TESTS=true
 
 # Some tests send SIGINT and SIGHUP, so this function restores both: background jobs ignore the first, and nohup
 # ignores the second. To keep a run alive after its terminal closes, start it with setsid.
-run_maven() { env --default-signal=INT,HUP nice -n "${niceness:-0}" mvn -B -ntp -Dstyle.color=never "$@"; }
+run_maven() { env --default-signal=INT,HUP mvn -B -ntp -Dstyle.color=never "$@"; }
 
 # test_forks N: prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise N per core.
 # A class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.
@@ -42,12 +42,18 @@ order_tests() {
   awk '!/^#/ { printf "1,%d000,%s,all\n", $1, $2 }' scripts/testing/test-times | tee "$1/.surefire-unit" >"$1/.surefire-integration"
 }
 
-# Installs what scripts/checks/check-shop needs. Most of these packages have no command on the PATH.
-need_shop_packages() {
-  set -- serf:serf haproxy:haproxy dig:bind9-dnsutils curl:curl ip:iproute2 pgrep:procps
-  for package in postgresql redis-server python3-aiohttp python3-grpcio python3-grpc-tools python3-psycopg2 \
-    python3-pkg-resources python3-redis python3-websocket; do
-    dpkg-query -s "$package" 2>/dev/null | grep -q '^Status: .* installed' || set -- "$@" "$package:$package"
+# Installs the Debian packages that are missing. Unlike "require", it does not look for their commands.
+need_packages() {
+  for package; do
+    shift
+    dpkg-query -s "$package" 2>/dev/null | grep -q '^Status: .* installed' || set -- "$@" "package $package:$package"
   done
   require "$@"
+}
+
+# Installs what scripts/checks/check-shop needs.
+need_shop_packages() {
+  require serf:serf haproxy:haproxy dig:bind9-dnsutils curl:curl ip:iproute2 pgrep:procps
+  need_packages postgresql redis-server python3-aiohttp python3-grpcio python3-grpc-tools python3-psycopg2 \
+    python3-pkg-resources python3-redis python3-websocket
 }

@@ -38,10 +38,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the {@link Reconnector} and the {@link EphemeralReaper} with real Serf agents. */
+@Tag("long")
 class ChurnIT {
   private static final Keyring KEYS = Keyring.generate();
 

@@ -402,7 +402,7 @@ class RequestGateTest {
   /**
    * Updates follow each other for a day. The shared error rate jumps every 100 s, from 0 to 70 %.
    */
-  @Tag("long")
+  @Tag("simulation")
   @ParameterizedTest
   @ValueSource(ints = {3, 30, 3000})
   void neitherEjectsNorBlamesEqualInstancesForADay(int rate) throws Exception {

@@ -3,6 +3,7 @@ package io.github.serfhandler.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.github.serfhandler.testkit.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,11 @@ class RolloutGoalsTest {
           Goal.LATE_FAULT_IS_NOT_PUBLISHED,
           Set.of(106L));
 
+  /**
+   * The share of all scenarios that miss a goal: 16 of the default seeds, and 60 of 1,000 others.
+   */
+  private static final double KNOWN_MISS_RATE = 0.07;
+
   private static final Logger LOG = Logger.getLogger("io.github.serfhandler");
 
   private static final Consumer<String> TRACE =
@@ -58,11 +64,11 @@ class RolloutGoalsTest {
     LOG.setLevel(null);
   }
 
-  @Tag("long")
+  @Tag("simulation")
   @Test
   void randomScenariosMeetTheGoals() {
     String chosen = System.getProperty("simulation.seed");
-    long first = Long.getLong("simulation.first", 1);
+    long first = Long.getLong("simulation.first", TestSeed.get());
     LongStream seeds =
         chosen == null
             ? LongStream.range(first, first + Long.getLong("simulation.seeds", DEFAULT_SEEDS))
@@ -92,7 +98,26 @@ class RolloutGoalsTest {
         select(all, it -> it.scenario().isHiddenByLongPolls() && it.isPublished()));
     assertAll(
         () -> assertThat(errors).isEmpty(),
-        () -> assertAll(Stream.of(Goal.values()).map(goal -> () -> check(goal, all))));
+        TestSeed.isDefault()
+            ? () -> assertAll(Stream.of(Goal.values()).map(goal -> () -> check(goal, all)))
+            : () -> checkMissRate(all));
+  }
+
+  /**
+   * Judges fresh seeds, whose misses nobody has listed. Their number may exceed the expected one by
+   * four standard deviations, which chance does in about one of 5,000 runs.
+   */
+  private static void checkMissRate(List<Judgement> all) {
+    List<Judgement> misses =
+        select(
+            all,
+            it ->
+                Stream.of(Goal.values()).anyMatch(goal -> goal.appliesTo(it) && !goal.isMetBy(it)));
+    print("misses among %d".formatted(all.size()), misses);
+    double expected = KNOWN_MISS_RATE * all.size();
+    assertThat(seeds(misses))
+        .as("the seeds that miss a goal; trace one with -Dsimulation.seed=N")
+        .hasSizeLessThanOrEqualTo((int) (expected + 4 * Math.sqrt(expected)));
   }
 
   private static <T> List<T> select(List<T> results, Predicate<T> filter) {

@@ -100,7 +100,7 @@ class RolloutMessageSizeTest {
   }
 
   /** The simulated host rejects every message that Serf would drop. */
-  @Tag("long")
+  @Tag("simulation")
   @Test
   void consumersAndLoadBalancersAreAskedAboutEveryNode() throws InterruptedException {
     SimulatedRollout cluster = new SimulatedRollout(0, 1, 1);

@@ -206,7 +206,7 @@ class RolloutScenarioTest {
         .matches(it -> !it.isPublished() && it.outage().isEmpty() && it.running() == 3);
   }
 
-  @Tag("long")
+  @Tag("simulation")
   @ParameterizedTest
   @CsvSource({"100, false", "100, true", "1000, true"})
   void rollsBackALateFaultInALargeCluster(int nodes, boolean hasLongNames) {
@@ -220,7 +220,7 @@ class RolloutScenarioTest {
   }
 
   /** The last column is the limit for the mean number of simulated seconds. */
-  @Tag("long")
+  @Tag("simulation")
   @ParameterizedTest
   @CsvSource({
     "3, 0, 43.5",
@@ -249,7 +249,7 @@ class RolloutScenarioTest {
   }
 
   /** These are the figures in docs/reliability.md. */
-  @Tag("long")
+  @Tag("simulation")
   @ParameterizedTest
   @CsvSource({"10, 0.03", "100, 0.015"})
   void detectsASmallRiseOfErrors(double totalRate, double errors) {

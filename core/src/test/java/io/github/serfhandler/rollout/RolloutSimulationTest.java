@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the guarantees of a rolling update under simulated faults. */
-@Tag("long")
+@Tag("simulation")
 class RolloutSimulationTest {
   private static final Duration SOAK = Duration.ofSeconds(10);
   private static final Duration LONG = Duration.ofMinutes(20);

@@ -304,7 +304,7 @@ class RoutePlanTest {
   }
 
   /** A comparison of all pairs would not finish within the timeout. */
-  @Tag("long")
+  @Tag("simulation")
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   @Test
   void findsTheOneConflictAmongThousandsOfCopiesOfAComposeFile() {

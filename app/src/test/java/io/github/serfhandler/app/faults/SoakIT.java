@@ -49,7 +49,7 @@ class SoakIT {
   private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(8);
 
   /** A shorter run cannot tell a leak from warm-up, or from threads that come and go. */
-  private static final Duration MIN_LENGTH_FOR_GROWTH = Duration.ofHours(1);
+  private static final Duration MIN_LENGTH_FOR_GROWTH = Duration.ofMinutes(30);
 
   @RegisterExtension static final Programs PROGRAMS = new Programs();
 

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * servers and a load balancer in a private network. The commands run on the load balancer.
  */
 @Timeout(900)
+@Tag("long")
 class SampleOutputIT {
   private static final Path DOCS = Path.of("..", "docs");
 

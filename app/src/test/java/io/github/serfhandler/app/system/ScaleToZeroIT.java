@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows the warning about ephemeral copies, and its remedy, through a scale to zero. */
 @Timeout(600)
+@Tag("long")
 class ScaleToZeroIT {
   private static final String CODE = "config_only_ephemeral";
 

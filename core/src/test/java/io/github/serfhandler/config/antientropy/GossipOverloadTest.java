@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Shows that slow nodes flood gossip without the budget, and that a cluster with the budget
  * recovers from overload. All times are in seconds.
  */
-@Tag("long")
+@Tag("simulation")
 class GossipOverloadTest {
   private static final int FAULT = 120;
   private static final int MAX_PAUSE = 4;

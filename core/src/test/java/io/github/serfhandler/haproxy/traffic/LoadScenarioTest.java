@@ -11,8 +11,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,40 +22,41 @@ import org.junit.jupiter.api.Test;
 class LoadScenarioTest {
   private static final int DEFAULT_SEEDS = 200;
 
-  /** The seeds that miss the goal for a reason in docs/reliability.md. They are still printed. */
+  /** The seeds that miss the goal for a reason in docs/reliability.md. They always run. */
   private static final Set<Integer> KNOWN_MISSES = Set.of(781, 887);
 
   /** The situations whose outputs have been compared with the table of verdicts. */
   private final Set<List<?>> checked = new HashSet<>();
 
-  @Tag("long")
+  @Tag("simulation")
   @Test
   void ejectionAddsAtMostTwoPointsOfFailedRequests() {
     int seeds = Integer.getInteger("simulation.seeds", DEFAULT_SEEDS);
     List<Integer> misses = new ArrayList<>();
     double meanWithout = 0;
     double meanWith = 0;
-    for (int seed = 0; seed < seeds; seed++) {
+    SortedSet<Integer> chosen = new TreeSet<>(KNOWN_MISSES);
+    IntStream.range(0, seeds).forEach(chosen::add);
+    for (int seed : chosen) {
       LoadScenario scenario = LoadScenario.of(seed);
       double without = scenario.run(balancer -> balancer.isSampled = false);
       double with =
           scenario.run(
               balancer ->
                   balancer.onStep = (traffic, all) -> checkStep(traffic, all, balancer.now));
-      meanWithout += without / seeds;
-      meanWith += with / seeds;
+      meanWithout += without / chosen.size();
+      meanWith += with / chosen.size();
       if (with > without + 2) {
         misses.add(seed);
         System.out.printf("%.1f %% instead of %.1f %%: %s%n", with, without, scenario);
       }
     }
     System.out.printf("%.1f %% fail with ejection, and %.1f %% without%n", meanWith, meanWithout);
-    assertThat(misses)
-        .hasSameElementsAs(KNOWN_MISSES.stream().filter(seed -> seed < seeds).toList());
+    assertThat(misses).hasSameElementsAs(KNOWN_MISSES);
     assertThat(meanWith).isLessThan(0.9 * meanWithout);
   }
 
-  @Tag("long")
+  @Tag("simulation")
   @Test
   void undoesNoEjectionWithSpareCapacity() {
     Set<Long> undone = new TreeSet<>();

@@ -52,7 +52,7 @@ class OddRegistrationTest {
   }
 
   @Property(tries = 1000, edgeCases = EdgeCasesMode.NONE)
-  @Tag("long")
+  @Tag("simulation")
   void disturbsNoOtherService(@ForAll("bodies") String body, @ForAll("addresses") String address)
       throws IOException {
     Path folder = Files.createTempDirectory(Path.of("target"), "odd");

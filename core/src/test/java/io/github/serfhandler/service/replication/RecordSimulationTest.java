@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.service.replication.RecordCluster.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
+import io.github.serfhandler.testkit.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,12 +45,13 @@ class RecordSimulationTest {
   private Random random;
 
   private static LongStream seeds() {
-    return LongStream.range(0, Integer.getInteger("seeds", 8));
+    return LongStream.iterate(TestSeed.get() - 1, seed -> seed + 1)
+        .limit(Integer.getInteger("seeds", 8));
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
-  @Tag("long")
+  @Tag("simulation")
   void allShowWhatEachNodeRuns(long seed) {
     cluster = new RecordCluster(NODES, seed);
     random = cluster.random;

@@ -1,0 +1,119 @@
+package io.github.serfhandler.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks that every test class and check belongs to a tier, and that a workflow runs each tier. */
+class TiersTest {
+  private static final Path ROOT = Path.of("..");
+  private static final String LONG_TIER = "scripts/testing/long-tier.sh";
+  private static final String TEST_METHOD =
+      "^\\s*@(Test|ParameterizedTest|RepeatedTest|TestFactory|Property|Example|ArchTest|Fault)\\b";
+
+  @Test
+  void aTierSelectsEachTestClass() throws IOException {
+    List<String> modules = new ArrayList<>();
+    for (String list : find("\\b(?:libraries|applications)=([\\w,/-]+)", "test")) {
+      modules.addAll(List.of(list.split(",", -1)));
+    }
+    List<String> classes = testClasses();
+
+    assertThat(classes).hasSizeGreaterThan(500);
+    for (String file : classes) {
+      String module = file.substring(0, file.indexOf("/src/"));
+      assertThat(modules).as("the modules that ./test runs, for %s", file).contains(module);
+      assertThat(file).as("a name that Maven selects").matches(".*(Test|IT)\\.java");
+      assertThat(find("@Tag\\(([^)]*)\\)", file).stream().map(tag -> tag.replace("\"", "")))
+          .as("the tags of %s", file)
+          .isSubsetOf(selectedTags(module, file));
+      assertThat(find("^\\s*(@(?:En|Dis)abled\\w*)", file))
+          .as("what keeps %s from running; use the tag long, or an assumption", file)
+          .isEmpty();
+    }
+  }
+
+  /** Returns the tags with which some tier still runs a test of this file. */
+  private static Set<String> selectedTags(String module, String file) {
+    if (file.endsWith("IT.java")) {
+      return module.equals("handler-test") ? Set.of("smoke") : Set.of("smoke", "long");
+    }
+    return module.equals("core") ? Set.of("slow", "simulation") : Set.of("slow");
+  }
+
+  @Test
+  void aTierRunsEachCheckAndItsLongForm() throws IOException {
+    String call = "^[^#]*\\bcheck .*scripts/checks/(check-[\\w-]+(?: all)?)";
+    List<String> called = new ArrayList<>(find(call, "test"));
+    called.addAll(find(call, LONG_TIER));
+
+    List<String> checks = new ArrayList<>();
+    try (Stream<Path> files = Files.list(ROOT.resolve("scripts/checks"))) {
+      for (String name : files.map(file -> file.getFileName().toString()).toList()) {
+        if (name.startsWith("check-")) {
+          boolean hasLongForm =
+              !find("^#.*(" + name + " all)\\b", "scripts/checks/" + name).isEmpty();
+          checks.add(hasLongForm ? name + " all" : name);
+        }
+      }
+    }
+    assertThat(called).as("the checks that ./test runs").hasSameElementsAs(checks);
+  }
+
+  @Test
+  void theScheduledWorkflowRunsEachPartOfTheLongTier() throws IOException {
+    assertThat(find("^ +- part: (\\w+)$", ".github/workflows/long.yml"))
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(find("^part_(\\w+)\\(\\)", LONG_TIER));
+  }
+
+  /** Returns the paths of the sources that have a test method, relative to the root. */
+  private static List<String> testClasses() throws IOException {
+    List<String> classes = new ArrayList<>();
+    for (Path parent : List.of(ROOT, ROOT.resolve("examples"))) {
+      try (Stream<Path> modules = Files.list(parent)) {
+        for (Path sources : modules.map(module -> module.resolve("src/test/java")).toList()) {
+          for (String file : javaFiles(sources)) {
+            if (!find(TEST_METHOD, file).isEmpty() && isRunnable(file)) {
+              classes.add(file);
+            }
+          }
+        }
+      }
+    }
+    return classes;
+  }
+
+  private static boolean isRunnable(String file) throws IOException {
+    return find("^(?:public )?(abstract class|@?interface) ", file).isEmpty();
+  }
+
+  private static List<String> javaFiles(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files
+          .map(file -> ROOT.relativize(file).toString())
+          .filter(file -> file.endsWith(".java"))
+          .toList();
+    }
+  }
+
+  /** Returns the first group of each match in the lines of a file. */
+  private static List<String> find(String regex, String file) throws IOException {
+    Pattern pattern = Pattern.compile(regex);
+    return Files.readAllLines(ROOT.resolve(file)).stream()
+        .flatMap(line -> pattern.matcher(line).results())
+        .map(match -> match.group(1))
+        .toList();
+  }
+}
