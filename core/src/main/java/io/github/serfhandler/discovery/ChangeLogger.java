@@ -141,9 +141,8 @@ public final class ChangeLogger implements SnapshotListener {
     }
   }
 
-  /** Logs that the program stops. */
+  /** Records in the status file that the program stops. */
   public void stopped() {
-    log.log(Level.INFO, "stopped; files are kept");
     synchronized (this) {
       enter(STOPPED);
     }

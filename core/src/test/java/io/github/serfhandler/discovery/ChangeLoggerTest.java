@@ -261,11 +261,9 @@ class ChangeLoggerTest {
   }
 
   @Test
-  void logsTheStop() {
+  void recordsTheStop() {
     pass(SELF);
-    log.take();
     logger.stopped();
-    assertThat(log.take()).containsExactly("INFO stopped; files are kept");
     assertThat(status("state")).isEqualTo("\"stopped\"");
     assertThat(status("since")).isEqualTo("\"" + clock.instant() + "\"");
   }

@@ -198,7 +198,9 @@ public final class Daemon {
     Scheduler scheduler = Scheduler.SYSTEM;
     try (BackgroundLog log = BackgroundLog.install(scheduler)) {
       stop.beforeHalt(() -> logAbandonedWrite(log));
-      return new Daemon(scheduler, stop, planner, settings, timing, log).run(settings, work);
+      new Daemon(scheduler, stop, planner, settings, timing, log).run(settings, work);
+      log.endWith(() -> LOG.log(Level.INFO, "stopped; files are kept"));
+      return ExitStatus.DONE;
     } catch (InterruptedException e) {
       if (stop.requested()) {
         return ExitStatus.DONE;
@@ -238,7 +240,7 @@ public final class Daemon {
     log.close();
   }
 
-  private int run(Settings settings, Workload work) throws IOException, InterruptedException {
+  private void run(Settings settings, Workload work) throws IOException, InterruptedException {
     try (Lifecycle lifecycle = new Lifecycle()) {
       lifecycle.add(Part.AGENT, () -> connection.close());
       lifecycle.add(
@@ -277,7 +279,7 @@ public final class Daemon {
         }
         if (next == null) {
           running.reportStop();
-          return ExitStatus.DONE;
+          return;
         }
         before = plan.settings();
         plan = next;

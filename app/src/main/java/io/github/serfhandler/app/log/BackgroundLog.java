@@ -66,6 +66,9 @@ public final class BackgroundLog extends OutputStream {
   @GuardedBy("this")
   private @Nullable Long busySince;
 
+  @GuardedBy("this")
+  private boolean hasEnded;
+
   BackgroundLog(Scheduler scheduler, OutputStream target) {
     this.scheduler = scheduler;
     this.writer = scheduler.executor(Activity.LOG, /* maxTasks= */ 1);
@@ -87,6 +90,9 @@ public final class BackgroundLog extends OutputStream {
 
   @Override
   public synchronized void write(byte[] entry, int offset, int length) {
+    if (hasEnded) {
+      return;
+    }
     if (missing > 0 || (bytes > 0 && bytes + length > MAX_BYTES)) {
       missing++;
       dropped++;
@@ -103,6 +109,15 @@ public final class BackgroundLog extends OutputStream {
         drain(); // No thread can be started, and the log is needed to find out why.
       }
     }
+  }
+
+  /**
+   * Logs the last entry of a process that is about to exit. Later entries are discarded, also after
+   * {@link #close}: they come from threads that the shutdown has interrupted but not waited for.
+   */
+  public synchronized void endWith(Runnable lastEntry) {
+    lastEntry.run();
+    hasEnded = true;
   }
 
   private void drain() {
@@ -156,7 +171,7 @@ public final class BackgroundLog extends OutputStream {
 
   /**
    * Waits a moment for the remaining entries, and makes the loggers write directly again. If the
-   * log is stalled, they do not, so that the process can exit.
+   * log is stalled, they do not, so that the process can exit. Nor do they after {@link #endWith}.
    */
   @Override
   public synchronized void close() {
@@ -168,7 +183,7 @@ public final class BackgroundLog extends OutputStream {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    if (busySince == null && equals(StderrLoggerFinder.target)) {
+    if (busySince == null && !hasEnded && equals(StderrLoggerFinder.target)) {
       StderrLoggerFinder.redirect(target);
     }
   }

@@ -9,6 +9,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.System.Logger.Level;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -66,5 +67,26 @@ class BackgroundLogTest {
     assertThat(lines).hasSize(5).startsWith("first", half, half).endsWith("last");
     assertThat(lines.get(3)).contains("2 log lines were dropped");
     assertThat(log.problems()).isEmpty();
+  }
+
+  @Test
+  void writesNothingAfterTheLastEntry() throws IOException {
+    OutputStream before = StderrLoggerFinder.target;
+    System.Logger logger = new StderrLogger("test");
+    StderrLoggerFinder.redirect(log);
+    try {
+      log("queued");
+      log.endWith(() -> logger.log(Level.ERROR, "last"));
+      log("from a thread that is still running");
+      reader.complete(true);
+      await().until(() -> lines.size() >= 2);
+      log.close();
+      logger.log(Level.ERROR, "after the log was closed");
+    } finally {
+      StderrLoggerFinder.redirect(before);
+    }
+
+    assertThat(lines).hasSize(2).startsWith("queued");
+    assertThat(lines.get(1)).endsWith("last");
   }
 }

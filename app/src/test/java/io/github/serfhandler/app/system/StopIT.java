@@ -98,17 +98,46 @@ class StopIT {
     node.setTag("svc", "p/web:82");
     Waiting.until(
         "the old one writes", () -> assertThat(conf().text("services.json")).contains("82"));
-    old.awaitErr("p/web:82 entered rotation"); // The history is logged in the background.
     assertThat(next.isRunning()).isTrue();
     assertThat(next.err()).doesNotContain("answers");
 
     Files.createFile(go);
     assertThat(old.status()).isZero();
     next.awaitErr("answers");
-    assertThat(old.err()).endsWith("stopped; files are kept\n");
+    assertThat(old.err())
+        .contains("p/web:82 entered rotation")
+        .endsWith("stopped; files are kept\n");
     assertThat(old.logged("WARN")).isEmpty();
     assertThat(next.terminate()).isZero();
     assertThat(next.logged("WARN")).isEmpty();
+  }
+
+  /** The history holds back the changes of a flapping instance, so the stop has some to log. */
+  @Test
+  void logsThePendingHistoryBeforeItsLastLine() {
+    SerfNode flapping = serf.start(SerfOptions.named("b").withTag("products", "p"));
+    PackagedProgram program =
+        programs.start(
+            "agent",
+            "--rpc-addr=" + flapping.rpcAddr(),
+            "--poll-members-max=100ms",
+            conf().option());
+    program.awaitEvents(flapping);
+    for (int i = 0; i < 12; i++) {
+      int port = 8000 + i % 2;
+      flapping.setTag("svc", "p/web:" + port);
+      Waiting.until(
+          "port " + port,
+          () -> assertThat(conf().text("services.json")).contains("\"port\": " + port));
+    }
+
+    assertThat(program.terminate()).isZero();
+
+    assertThat(program.err().lines())
+        .filteredOn(line -> line.contains("p/web:8000"))
+        .as("ten changes, and a summary of the other two unless they were far apart")
+        .hasSizeGreaterThan(10);
+    assertThat(program.err()).endsWith("stopped; files are kept\n");
   }
 
   private static String service(int port) throws IOException, InterruptedException {
