@@ -36,9 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
  * commits and purges. It returns with its own, an old or an empty disk, and gets writes as soon as
  * its API responds. Rolling updates and a revert follow.
  *
- * <p>On an overloaded machine, a running node can lag by more than 5 s. In the short form, a client
- * therefore also waits until the running nodes have its previous write.
- *
  * <p>{@code -Dfaults.writes=N} sets the number of judged writes, {@code -Dfaults.keys=N} the number
  * of clients per cluster, and {@code -Dfaults.clusters=N} the number of concurrent clusters. The
  * seed chooses the settings, operations and faults, but not their timing. The logs are in {@code
@@ -81,7 +78,7 @@ class ClusterHistoryIT {
           while (!isDone.getAsBoolean()) {
             int number = clusters.getAndIncrement();
             new Cluster("c" + number, trial.seed() + number * 1_000_003L, keys, history)
-                .run(isDone, trial.isFull());
+                .run(isDone);
           }
         };
     try {
@@ -170,11 +167,10 @@ class ClusterHistoryIT {
       return new Random(random.nextLong());
     }
 
-    void run(BooleanSupplier isDone, boolean isStrict) throws Exception {
+    void run(BooleanSupplier isDone) throws Exception {
       nodes.running().forEach(ClusterHistoryNode::start);
       nodes.running().forEach(ClusterHistoryNode::awaitApi);
-      List<Future<?>> clients =
-          startEach(busyKeys, key -> key.writeWhile(() -> isRunning, isStrict));
+      List<Future<?>> clients = startEach(busyKeys, key -> key.writeWhile(() -> isRunning));
       await(startEach(startKeys, ClusterHistoryKey::put));
       await(startEach(startKeys, key -> key.judge(Violation.WRITE_LOST)));
       source.judge(Violation.COMMIT_LOST);

@@ -78,12 +78,8 @@ final class ClusterHistoryKey {
     this.random = random;
   }
 
-  /**
-   * Writes on random nodes as often as the rule allows.
-   *
-   * @param isStrict false to also wait until all running nodes have the previous write
-   */
-  void writeWhile(BooleanSupplier isRunning, boolean isStrict) throws InterruptedException {
+  /** Writes on random nodes as often as the rule allows. */
+  void writeWhile(BooleanSupplier isRunning) throws InterruptedException {
     nextWriteAt = System.nanoTime() + random.nextLong(WRITE_INTERVAL.toNanos());
     awaitInterval();
     while (isRunning.getAsBoolean()) {
@@ -99,11 +95,7 @@ final class ClusterHistoryKey {
           write(node, write);
         }
         awaitInterval();
-        if (isStrict) {
-          judgeOrOverwrite();
-        } else {
-          judge(Violation.WRITE_LOST);
-        }
+        judgeOrOverwrite();
       } finally {
         nodes.release(node);
       }
