@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.faults.Host.Output;
+import io.github.serfhandler.cluster.status.SuspectChanges;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -160,7 +161,8 @@ final class OperatorCluster implements AutoCloseable {
     web.server().stop();
     server.start();
     configure(web, "");
-    host.agent().stop();
+    // After a slow start, the daemon would take the first versions of the keys for changes.
+    stopAndForgetChanges(host);
     if (web == web(2)) {
       String ignored =
           host.run(
@@ -174,6 +176,24 @@ final class OperatorCluster implements AutoCloseable {
               host.folder().toString());
     }
     host.agent().start();
+  }
+
+  /**
+   * Restarts the daemons of the web servers without their recent configuration changes, which they
+   * would name as suspects for any failure in the next 15 minutes.
+   */
+  void forgetChanges() {
+    for (WebHost web : cluster.webs()) {
+      stopAndForgetChanges(web.host());
+      web.host().agent().start();
+    }
+  }
+
+  private static void stopAndForgetChanges(Host host) {
+    host.agent().stop();
+    String ignored =
+        host.run(
+            "rm -f \"$1/conf/.serf-handler/$2\"", host.folder().toString(), SuspectChanges.FILE);
   }
 
   /** Writes the settings of a web server and appends {@code more}. */

@@ -338,6 +338,8 @@ class OperatorFaultsIT {
   @Order(18)
   @FullRunOnly
   void namesAClosedPort(Trial trial) {
+    operated.forgetChanges();
+    new Reading().await();
     cause(
         trial,
         () -> {
@@ -353,8 +355,6 @@ class OperatorFaultsIT {
                     WEB_SERVERS + ": no answer",
                     "firewall"),
                 failingRequests())
-            // An earlier test may have changed a key in the last 15 minutes.
-            .possibly(new Named(ProblemCode.FAILED_AFTER_CHANGE, "note .*: shop/web failed .*"))
             .and(
                 () -> {
                   String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
