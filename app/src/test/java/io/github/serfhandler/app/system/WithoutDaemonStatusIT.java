@@ -18,30 +18,44 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code status} with real Serf agents that start {@code event}. */
+/**
+ * Tests {@code status} with real Serf agents that start {@code event}.
+ *
+ * <p>The manual promises that a node reports its own problems, so these nodes have Serf's default
+ * profile. Other nodes see the problems only if {@code event} responds within their query timeout.
+ * Each call of {@code status} starts {@code event}, and the manual asks for pauses between the
+ * calls, so the tests call it only when the earlier runs have ended.
+ */
 @Timeout(600)
 class WithoutDaemonStatusIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
+  private final List<SerfNode> eventNodes = new ArrayList<>();
+  private int markers;
+
   /** Starts a node whose event handler does nothing while the node's settings file is missing. */
   private SerfNode start(String name, String filter) throws IOException {
     String handler =
-        "%1$s=[ ! -f %2$s/%3$s.yml ] || env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS %2$s/serf-handler event --config=%2$s/%3$s.yml"
+        "%1$s=[ \"$SERF_USER_EVENT\" = marker ] || [ ! -f %2$s/%3$s.yml ] || env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS %2$s/serf-handler event --config=%2$s/%3$s.yml"
             .formatted(filter, temp, name);
     SerfNode node =
         serf.start(
             SerfOptions.named(name)
                 .withTag("products", "p")
-                .withProfile("wan") // Its queries wait long enough for a busy machine.
-                .withEventHandler(handler));
+                .withProfile("lan")
+                .withEventHandler(handler)
+                .withEventHandler("user:marker=cat >" + temp.resolve(name + ".marker")));
+    eventNodes.add(node);
     String settings =
         "{rpc.addr: '%s', conf_dir: %s, handlers.scripts: ['user:deploy=grep good']}"
             .formatted(node.rpcAddr(), temp.resolve(name));
@@ -64,12 +78,24 @@ class WithoutDaemonStatusIT {
     };
   }
 
+  /** Runs {@code status} once Serf, which handles events in order, has no earlier ones left. */
+  private Run status(SerfNode node, String option) {
+    for (SerfNode eventNode : eventNodes) {
+      String marker = String.valueOf(++markers);
+      eventNode.event("marker", marker);
+      Waiting.until(
+          "the earlier runs of event",
+          () -> assertThat(temp.resolve(eventNode.name() + ".marker")).hasContent(marker));
+    }
+    return Run.of(command("status", node, option));
+  }
+
   /** Waits until a node reports exactly these problems, apart from notes. */
   private void awaitProblems(SerfNode node, String... expected) {
     Waiting.until(
         "the status on " + node.name(),
         () -> {
-          Run run = Run.of(command("status", node, "--json"));
+          Run run = status(node, "--json");
           assertThat(
                   JsonValue.parse(run.out()).asArray().elements().stream()
                       .map(Problem::parse)
@@ -89,7 +115,9 @@ class WithoutDaemonStatusIT {
 
   @Test
   void bothKindsOfNodeSeeTheProblemsOfEvent() throws IOException {
-    SerfNode a = start("a", "*");
+    // The manual recommends a filter, because each internal message of b would start event.
+    SerfNode a = start("a", "user:deploy,user:other,query,member-join,member-update");
+    // This profile has the longest query timeout, because a busy machine starts Java slowly.
     SerfNode b = serf.start(SerfOptions.named("b").withProfile("wan").withTag("products", "p"));
     b.join(a);
     int port = FreePort.find();
@@ -98,13 +126,6 @@ class WithoutDaemonStatusIT {
             .start(command("agent", b, "--api-listen=127.0.0.1:" + port))
             .awaitErr("updated services.json");
     URI dashboard = URI.create("http://127.0.0.1:" + port + "/ui/data/overview");
-    // Until then, status would not wait for a, and its queries would pile up ahead of the probe.
-    Waiting.until(
-        "b to find out that a responds",
-        () ->
-            assertThat(temp.resolve("b/.serf-handler/nodes.json"))
-                .content()
-                .contains("without_records"));
 
     a.event("deploy", "bad");
     a.event("other", "");
@@ -117,12 +138,19 @@ class WithoutDaemonStatusIT {
     awaitProblems(b);
     Waiting.until("no problem", () -> assertThat(get(dashboard)).doesNotContain("deploy failed"));
 
+    // Otherwise b could not tell a silent event from a plain Serf agent.
+    Waiting.until(
+        "b to find out that a responds",
+        () ->
+            assertThat(temp.resolve("b/.serf-handler/nodes.json"))
+                .content()
+                .contains("without_records"));
     Files.delete(temp.resolve("a.yml"));
     awaitProblems(a, "run_missing [a]");
     Waiting.until(
         "the note",
         () ->
-            assertThat(Run.of(command("status", b, "--format=table")).out())
+            assertThat(status(b, "--format=table").out())
                 .contains("a: not checked")
                 .doesNotContain("critical"));
   }
