@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -29,9 +31,21 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that the training run loads each class that a start with a real agent needs. A missing
  * class is not in the archive, so Java opens the jar at each start, which takes milliseconds that
  * no other test would notice.
+ *
+ * <p>Which classes a daemon loads in the background depends on timing, both here and in the
+ * training, and so does what a command loads for the daemon's responses. For these programs, the
+ * tests compare all classes that a thread loads up to a fixed point of its work. For each later
+ * stage that the training waits for, they check one class.
  */
 @Timeout(600)
 class TrainingIT {
+  private static final String ROOT = "io.github.serfhandler.";
+
+  /** Matches a line of the log, with the ID of the thread and the name of the class. */
+  private static final Pattern LOADED = Pattern.compile("\\[(\\d+) *] (\\S+) source: .*");
+
+  private record Load(String thread, String name) {}
+
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
 
   @RegisterExtension final Programs programs = new Programs();
@@ -109,23 +123,29 @@ class TrainingIT {
   @Test
   void includesTheClassesOfAgent() throws IOException {
     Set<String> trained = training("agent");
-    Path hosts = folder.resolve("conf").resolve("fakedhosts.txt");
+    List<String> stages =
+        named(
+            "discovery.Discovery$Pass",
+            "render.HostsRenderer$Host",
+            "cluster.status.ClusterProblems",
+            "history.ClusterChanges",
+            "service.replication.RecordResponses$IncomingRequest");
     PackagedProgram agent =
         programs.start(
             logging("start"),
             "agent",
             "--rpc-addr=" + agent().rpcAddr(),
             "--conf-dir=" + folder.resolve("conf"));
-    Waiting.until("the first files", () -> assertThat(hosts).isNotEmptyFile());
-    Waiting.until(
-        "the work after the self-test",
-        () -> assertThat(folder.resolve("start")).content().contains("$IncomingRequest "));
+    Waiting.until("all stages", () -> assertThat(classes("start")).containsAll(stages));
     assertThat(agent.signal("TERM").status()).isZero();
-    // SelfRestart is loaded only if the signal arrives while a handler runs.
-    assertThat(classes("start"))
-        .filteredOn(name -> !name.endsWith(".SelfRestart"))
-        .isNotEmpty()
+    assertThat(classesUpTo("start", "discovery.SnapshotPipeline"))
+        .as("the start of the modules")
+        .hasSizeGreaterThan(400)
         .isSubsetOf(trained);
+    assertThat(classesUpTo("start", "discovery.SnapshotPipeline$Members"))
+        .as("the first poll")
+        .isSubsetOf(trained);
+    assertThat(trained).containsAll(stages);
   }
 
   @Test
@@ -156,6 +176,7 @@ class TrainingIT {
     assertThat(agent.signal("TERM").status()).isZero();
     assertThat(classes("start"))
         .filteredOn(name -> name.matches("io.github.serfhandler.(network.api|network.dns|http).*"))
+        .filteredOn(name -> !name.contains(".KeyView$")) // It scans the keys in the background.
         .hasSizeGreaterThan(50)
         .isSubsetOf(trained);
   }
@@ -169,14 +190,17 @@ class TrainingIT {
             .formatted(agent().rpcAddr(), folder.resolve("conf"), folder.resolve("api.sock"));
     String config = "--config=" + Files.writeString(folder.resolve("settings.yml"), settings);
     programs.start(logging("daemon"), "agent", config).awaitErr("product1/job entered rotation");
+    Map<String, String> lastStages =
+        Map.of(
+            "status",
+            "cluster.status.ProblemAssembly",
+            "services",
+            "app.commands.cluster.CatalogCommands$Row");
     for (String command : List.of("status", "services")) {
       PackagedProgram program = programs.run(logging(command), command, config);
       assertThat(program.out()).as(program.err()).isNotEmpty();
-      // The problems of a busy machine need a few more classes.
-      assertThat(classes(command))
-          .hasSizeGreaterThan(100)
-          .filteredOn(name -> !trained.contains(name))
-          .hasSizeLessThan(10);
+      assertThat(classesUpTo(command, "client.Member")).hasSizeGreaterThan(100).isSubsetOf(trained);
+      assertThat(ROOT + lastStages.get(command)).isIn(classes(command)).isIn(trained);
     }
     assertStartsCheaply("services");
   }
@@ -217,7 +241,7 @@ class TrainingIT {
           #!/bin/sh
           for last; do :; done
           case "$*" in *TrainingRun*) ;; *) exit ;; esac
-          '%1$s' -Xlog:class+load:file='%2$s'/"$last" -cp '%3$s' io.github.serfhandler.app.training.TrainingRun "$last"
+          '%1$s' -Xlog:class+load:file='%2$s'/"$last":tid -cp '%3$s' io.github.serfhandler.app.training.TrainingRun "$last"
           echo $? > '%2$s'/"$last".status
           """
               .formatted(java.get(0), folder, jar));
@@ -245,7 +269,7 @@ class TrainingIT {
   /** Returns the command with an option that logs the loaded classes. */
   private List<String> logged(List<String> command, String name) {
     List<String> logged = new ArrayList<>(command);
-    logged.add(logged.indexOf("-cp"), "-Xlog:class+load:file=" + folder.resolve(name));
+    logged.add(logged.indexOf("-cp"), "-Xlog:class+load:file=" + folder.resolve(name) + ":tid");
     return logged;
   }
 
@@ -266,18 +290,35 @@ class TrainingIT {
     };
   }
 
-  /**
-   * Returns the project's classes in a class loading log, except lambdas, which have no stable
-   * names.
-   */
-  private Set<String> classes(String name) throws IOException {
-    try (Stream<String> lines = Files.lines(folder.resolve(name))) {
+  private static List<String> named(String... classes) {
+    return Stream.of(classes).map(name -> ROOT + name).toList();
+  }
+
+  private Set<String> classes(String log) throws IOException {
+    return loads(log).stream().map(Load::name).collect(Collectors.toSet());
+  }
+
+  /** Returns a class, and the classes that the same thread has loaded before it. */
+  private List<String> classesUpTo(String log, String last) throws IOException {
+    List<Load> loads = loads(log);
+    List<String> names = loads.stream().map(Load::name).toList();
+    assertThat(names).contains(ROOT + last);
+    int end = names.indexOf(ROOT + last);
+    return loads.subList(0, end + 1).stream()
+        .filter(load -> load.thread().equals(loads.get(end).thread()))
+        .map(Load::name)
+        .toList();
+  }
+
+  /** Returns the project's classes in a log, except lambdas, which have no stable names. */
+  private List<Load> loads(String log) throws IOException {
+    try (Stream<String> lines = Files.lines(folder.resolve(log))) {
       return lines
-          .filter(line -> line.contains(" source: ") && !line.contains("Lambda"))
-          .map(line -> line.substring(0, line.indexOf(" source: ")))
-          .map(line -> line.substring(line.lastIndexOf(' ') + 1))
-          .filter(loaded -> loaded.startsWith("io.github.serfhandler."))
-          .collect(Collectors.toSet());
+          .map(LOADED::matcher)
+          .filter(Matcher::matches)
+          .map(line -> new Load(line.group(1), line.group(2)))
+          .filter(load -> load.name().startsWith(ROOT) && !load.name().contains("Lambda"))
+          .toList();
     }
   }
 }

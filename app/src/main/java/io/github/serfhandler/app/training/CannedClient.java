@@ -58,6 +58,7 @@ final class CannedClient extends Thread {
 
   @Override
   public void run() {
+    TrainingRun.awaitDaemon(); // Earlier requests would get only errors.
     try {
       sendHttpRequests();
       sendDnsQuery();

@@ -179,7 +179,7 @@ final class TrainingRun {
   }
 
   /** Waits until the daemon has written its first files, or ends this process. */
-  private static void awaitDaemon() {
+  static void awaitDaemon() {
     Path conf = Path.of(System.getenv("SERF_HANDLER_CONF_DIR"));
     Path problems = conf.resolve(StateFile.FOLDER).resolve(ProblemList.STATUS_FILE);
     for (int waited = 0;
