@@ -73,7 +73,9 @@ final class FaultCluster {
 
   /** Starts and joins the Serf agents, and starts their daemons. */
   List<SerfNode> start(String... names) {
-    nodes = serf.startJoined(Stream.of(names).map(FaultCluster::options).toList());
+    // See SerfOptions for why "local" needs fewer than four nodes.
+    String profile = names.length < 4 ? "local" : "lan";
+    nodes = serf.startJoined(Stream.of(names).map(name -> options(name, profile)).toList());
     for (SerfNode node : nodes) {
       ports.put(node.name(), FIRST_PORT);
       PackagedProgram ignored = handle(node);
@@ -84,9 +86,9 @@ final class FaultCluster {
     return nodes;
   }
 
-  private static SerfOptions options(String name) {
+  private static SerfOptions options(String name, String profile) {
     return SerfOptions.named(name)
-        .withProfile("local")
+        .withProfile(profile)
         .withSetting("user_event_size_limit", 9216)
         .withTag("products", "p")
         .withTag("svc", "p/web:" + FIRST_PORT);

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a network partition between two halves of a cluster. */
 class PartitionedIT {
-  private static final String[] OPTIONS = {"--config-sync-max=5s", "--poll-members-max=1s"};
+  /** Serf takes 4 to 24 s or more for each failed node, and the guard must see them as one loss. */
+  private static final String[] OPTIONS = {
+    "--config-sync-max=5s", "--poll-members-max=1s", "--guard-window=2m"
+  };
 
   @RegisterExtension final Programs programs = new Programs();
 

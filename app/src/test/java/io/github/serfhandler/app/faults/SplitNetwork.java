@@ -83,7 +83,7 @@ final class SplitNetwork implements AutoCloseable {
               .put("node_name", name)
               .put("bind", "10.99.0." + number + ":7946")
               .put("rpc_addr", "127.0.0.1:7373")
-              .put("profile", "local")
+              .put("profile", "lan") // See SerfOptions for why "local" needs fewer nodes.
               .put("reconnect_interval", "1s")
               .put(
                   "tags",
