@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * seed chooses the settings, operations and faults, but not their timing. The logs are in {@code
  * target/cluster-history/SEED}, and name a seed for each cluster that repeats it first.
  */
+@Tag("long")
 class ClusterHistoryIT {
   /** Each client writes every 5 s, and gossip carries about ten messages per second. */
   private static final int KEYS_FOR_GOSSIP = 20;

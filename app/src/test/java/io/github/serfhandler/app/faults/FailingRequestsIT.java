@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
@@ -239,7 +240,7 @@ class FailingRequestsIT {
   }
 
   @Fault("all instances fail their requests during a rolling update")
-  @FullRunOnly
+  @Tag("long")
   void reportsASharedOutageAndRollsNothingBack(Trial trial) {
     machines.hosts().forEach(host -> host.write("mode", "broken"));
     awaitProblem(ProblemCode.REQUESTS_FAILING);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * OperatorFaultsIT#namesAFullDisk}.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("long")
 class OperatorFaultsIT {
   private static final String WEB_SERVERS = "web1, web2, web3";
 
@@ -236,7 +238,6 @@ class OperatorFaultsIT {
 
   @Fault("serf-handler is stopped on a web server")
   @Order(1)
-  @FullRunOnly
   void namesAStoppedSerfHandler(Trial trial) {
     cause(
         trial,
@@ -283,7 +284,6 @@ class OperatorFaultsIT {
 
   @Fault("a network partition separates the load balancer from one web server")
   @Order(3)
-  @FullRunOnly
   void reportsANetworkPartitionBetweenTwoMachines(Trial trial) {
     Named reach =
         new Named(
@@ -303,7 +303,6 @@ class OperatorFaultsIT {
 
   @Fault("the application listens only on 127.0.0.1 on one server")
   @Order(4)
-  @FullRunOnly
   void namesLoopbackOnOneServer(Trial trial) {
     cause(
         trial,
@@ -319,7 +318,6 @@ class OperatorFaultsIT {
 
   @Fault("the application listens only on 127.0.0.1 on all servers")
   @Order(5)
-  @FullRunOnly
   void namesLoopbackOnAllServers(Trial trial) {
     cause(
         trial,
@@ -336,7 +334,6 @@ class OperatorFaultsIT {
 
   @Fault("a firewall blocks the application's port on all servers")
   @Order(18)
-  @FullRunOnly
   void namesAClosedPort(Trial trial) {
     operated.forgetChanges();
     new Reading().await();
@@ -434,7 +431,6 @@ class OperatorFaultsIT {
 
   @Fault("a template contains an error")
   @Order(9)
-  @FullRunOnly
   void namesAMistakeInATemplate(Trial trial) {
     cause(
         trial,
@@ -451,7 +447,6 @@ class OperatorFaultsIT {
 
   @Fault("etcd is unavailable")
   @Order(10)
-  @FullRunOnly
   void reportsThatEtcdIsUnavailable(Trial trial) {
     cause(
         trial,
@@ -467,7 +462,6 @@ class OperatorFaultsIT {
 
   @Fault("one machine has a different encrypt_key")
   @Order(11)
-  @FullRunOnly
   void namesAnotherEncryptKey(Trial trial) {
     cause(
         trial,
@@ -490,7 +484,6 @@ class OperatorFaultsIT {
 
   @Fault("two machines have the same node name")
   @Order(12)
-  @FullRunOnly
   void namesTwoMachinesWithOneName(Trial trial) {
     Host clone = cluster.spare();
     cause(
@@ -525,7 +518,6 @@ class OperatorFaultsIT {
 
   @Fault("Serf and serf-handler have different RPC keys on one machine")
   @Order(13)
-  @FullRunOnly
   void namesAWrongRpcKey(Trial trial) {
     cause(
         trial,
@@ -543,7 +535,6 @@ class OperatorFaultsIT {
 
   @Fault("the API certificate has expired")
   @Order(14)
-  @FullRunOnly
   void namesAnExpiredCertificate(Trial trial) {
     String request =
         "openssl req -x509 -nodes -newkey rsa:2048 -days 30 -subj /CN=admin1 -keyout api.key -out api.pem";
@@ -594,7 +585,6 @@ class OperatorFaultsIT {
 
   @Fault("git cannot fetch")
   @Order(40)
-  @FullRunOnly
   void namesAFetchThatFails(Trial trial) {
     cause(
         trial,
@@ -621,7 +611,6 @@ class OperatorFaultsIT {
 
   @Fault("all instances are drained")
   @Order(17)
-  @FullRunOnly
   void namesThatAllInstancesAreDrained(Trial trial) {
     cause(
         trial,
@@ -660,7 +649,6 @@ class OperatorFaultsIT {
 
   @Fault("a machine is started, renamed and removed")
   @Order(20)
-  @FullRunOnly
   void isQuietWhileAMachineComesAndGoes(Trial trial) {
     Host host = cluster.spare();
     WebHost web = new WebHost(host);
@@ -711,7 +699,6 @@ class OperatorFaultsIT {
 
   @Fault("a version is deployed, and a value is published with a rolling update")
   @Order(22)
-  @FullRunOnly
   void isQuietDuringChanges(Trial trial) {
     withoutAlarm(
         trial,
@@ -760,7 +747,6 @@ class OperatorFaultsIT {
 
   @Fault("a rolling update makes the application listen only on loopback")
   @Order(30)
-  @FullRunOnly
   void rollsBackAValueWithLoopback(Trial trial) {
     takesBack(
         trial, new Endpoint("127.0.0.1:8080", "", 8080), "the service listens only on localhost");
@@ -769,7 +755,6 @@ class OperatorFaultsIT {
 
   @Fault("a rolling update moves the application to a port that the firewall blocks")
   @Order(31)
-  @FullRunOnly
   void rollsBackAValueWithAClosedPort(Trial trial) {
     cluster.webs().forEach(web -> web.host().drop("ipproto tcp dport 8082"));
     try {
@@ -781,7 +766,6 @@ class OperatorFaultsIT {
 
   @Fault("a rolling update moves the application to an address that other nodes cannot reach")
   @Order(32)
-  @FullRunOnly
   void rollsBackAValueWithAPrivateAddress(Trial trial) {
     cluster.webs().forEach(web -> shell(web.host(), "ip addr add 172.17.0.2/32 dev lo"));
     moves(trial, new Endpoint("172.17.0.2:8080", "172.17.0.2", 8080));

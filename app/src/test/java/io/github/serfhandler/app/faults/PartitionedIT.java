@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a network partition between two halves of a cluster. */
+@Tag("long")
 class PartitionedIT {
   /** Serf takes 4 to 24 s or more for each failed node, and the guard must see them as one loss. */
   private static final String[] OPTIONS = {

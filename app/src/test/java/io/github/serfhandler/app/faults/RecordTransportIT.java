@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Disrupts the direct messages while Serf itself keeps working. The first node has more services
  * than its tags can hold, so the other nodes need its service record.
  */
+@Tag("long")
 class RecordTransportIT {
   private static final String OLD_KEY = "HvY8ubRZMgafUOWvrOadwOckVa1wN3QWAo46FVKbVN8=";
   private static final String NEW_KEY = "5K9OtfP7efFrNKe5WCQvXvnaXJ5cWP0SvXiwe0kkjM4=";
@@ -135,7 +137,6 @@ class RecordTransportIT {
   }
 
   @Fault("a firewall allows only TCP to Serf's port")
-  @FullRunOnly
   void recordsArriveWithoutUdp(Trial trial) throws IOException {
     String firewall = "ip rule add ipproto udp dport 7946 blackhole";
     start(OLD_KEY, firewall);
@@ -152,7 +153,6 @@ class RecordTransportIT {
   }
 
   @Fault("the MTU is 1000 bytes, and fragments are dropped")
-  @FullRunOnly
   void recordsArriveOverASmallMtu(Trial trial) throws IOException {
     String smallMtu =
         """
@@ -172,7 +172,6 @@ class RecordTransportIT {
   }
 
   @Fault("Serf's key is rotated, and a machine joins with only the new key")
-  @FullRunOnly
   void recordsArriveDuringAKeyRotation(Trial trial) throws IOException {
     Node first = start(OLD_KEY, "true");
     start(OLD_KEY, "true");

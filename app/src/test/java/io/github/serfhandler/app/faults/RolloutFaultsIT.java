@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The clocks of the nodes jump forward, so that the tests need not wait the minutes after which
  * a node rolls back automatically. One node has a small disk.
  */
+@Tag("long")
 class RolloutFaultsIT {
   private static final int NODES = 3;
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -104,7 +105,7 @@ class RoutineWorkIT {
 
   @Fault("serf-handler is restarted on all nodes at once")
   @Order(3)
-  @FullRunOnly
+  @Tag("long")
   void losesNoRequestWhenAllSerfHandlersAreRestarted(Trial trial) {
     repeat(trial, 5, "restarts on all nodes", RoutineWorkIT::restartAllSerfHandlers);
   }
@@ -221,7 +222,7 @@ class RoutineWorkIT {
 
   @Fault("a version is deployed that fails its health check")
   @Order(10)
-  @FullRunOnly
+  @Tag("long")
   void stopsTheDeploymentOfAVersionThatFailsItsCheck(Trial trial) {
     deployBroken(trial, "500", "--timeout=60s"); // This is the documented timeout.
   }
@@ -247,7 +248,7 @@ class RoutineWorkIT {
 
   @Fault("a new version is deployed while Serf is down on a node")
   @Order(11)
-  @FullRunOnly
+  @Tag("long")
   void deploysWhileSerfIsDown(Trial trial) {
     repeat(
         trial,
@@ -268,7 +269,7 @@ class RoutineWorkIT {
 
   @Fault("a host with two of three web servers is powered off")
   @Order(12)
-  @FullRunOnly
+  @Tag("long")
   void losesOnlyRequestsToADeadHost(Trial trial) {
     powerOff(trial, false);
   }
@@ -355,7 +356,7 @@ class RoutineWorkIT {
 
   @Fault("a machine rejoins with a different address")
   @Order(22)
-  @FullRunOnly
+  @Tag("long")
   void losesNoRequestWhenAMachineChangesItsAddress(Trial trial) {
     repeat(
         trial,
@@ -423,7 +424,7 @@ class RoutineWorkIT {
 
   @Fault("API registrations replace the services in the settings on all nodes at once")
   @Order(26)
-  @FullRunOnly
+  @Tag("long")
   void losesNoRequestWhenRegistrationsReplaceTheSettings(Trial trial) {
     repeat(
         trial,
@@ -444,7 +445,7 @@ class RoutineWorkIT {
   @Fault("deployments and restarts continue for several minutes")
   @Order(19)
   @Timeout(value = 1, unit = TimeUnit.DAYS)
-  @FullRunOnly
+  @Tag("long")
   void raisesNoAlarmDuringRoutineWork(Trial trial) {
     Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 3));
     Random random = trial.random();

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the nodes are kept after a failure. {@code -Dfaults.types} replaces the random choice of each
  * round with a comma-separated list of {@link SoakFault.Type}s.
  */
+@Tag("long")
 class SoakIT {
   private static final Path LOG = Path.of("target", "soak.log");
   private static final int FAULTS_PER_ROUND = 4;
@@ -63,7 +65,6 @@ class SoakIT {
 
   @Fault("overlapping faults, writes, rolling updates and key rotations on 12 nodes in two zones")
   @Timeout(value = 1, unit = TimeUnit.DAYS)
-  @FullRunOnly
   void recoversFromOverlappingFaults(
       Trial trial, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path temp) throws IOException {
     Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 1));

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Stalls or slows down the disk that holds all files of one node. Meanwhile, one instance crashes,
  * another one is drained, and an application keeps reporting to its TTL check.
  */
+@Tag("long")
 class StalledDiskIT {
   private static final String JOB =
       "{\"Name\": \"job\", \"Port\": 9000, \"Check\": {\"TTL\": \"1h\", \"Status\": \"passing\"}}";
@@ -110,7 +112,6 @@ class StalledDiskIT {
   }
 
   @Fault("the disk of a web server takes 3 s for each write")
-  @FullRunOnly
   void failsOverWhileTheDiskOfTheSenderIsSlow(Trial trial) {
     Host sender = cluster.sender();
     cluster.disk(sender).slowDown();
@@ -123,7 +124,6 @@ class StalledDiskIT {
   }
 
   @Fault("the disk of a load balancer takes 3 s for each write")
-  @FullRunOnly
   void failsOverWhileTheDiskOfTheReceiverIsSlow(Trial trial) {
     Host balancer = cluster.balancer();
     cluster.disk(balancer).slowDown();

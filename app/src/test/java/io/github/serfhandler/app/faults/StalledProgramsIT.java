@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Suspends or restarts the local programs on which the daemon depends: the reader of its log, and
  * the Serf agent. Each test has its own cluster, because it replaces or disturbs these programs.
  */
+@Tag("long")
 class StalledProgramsIT {
   private static final List<Integer> SURVIVORS =
       ALL.stream().filter(port -> port != CRASHED).toList();
@@ -73,7 +75,6 @@ class StalledProgramsIT {
   }
 
   @Fault("the log pipes of a web server and a load balancer are full")
-  @FullRunOnly
   void failsOverWhileTheLogIsNotRead(Trial trial) {
     List<Host> faulty = List.of(cluster.sender(), cluster.balancer());
     List<Unit> readers = faulty.stream().map(StalledProgramsIT::logThroughPipe).toList();
@@ -125,7 +126,6 @@ class StalledProgramsIT {
   }
 
   @Fault("the local Serf agent hangs while an instance crashes")
-  @FullRunOnly
   void appliesLocalChecksWhileSerfHangs(Trial trial) {
     Host host = cluster.sender();
     awaitCurrentView(host);
@@ -160,7 +160,6 @@ class StalledProgramsIT {
   }
 
   @Fault("the local Serf agent restarts while DNS is queried for local services")
-  @FullRunOnly
   void keepsLocalServicesWhileSerfRestarts(Trial trial) {
     Host host = cluster.sender();
     StallCluster.put(host, "service/register", "{\"Name\": \"job\", \"Port\": 9000}");

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,7 +90,7 @@ class TwoSitesIT {
   }
 
   @Fault("a firewall blocks the instance in the preferred zone, and the daemon restarts")
-  @FullRunOnly
+  @Tag("long")
   void failsOverWhileTheOwnZoneIsUnreachable(Trial trial) {
     Host balancer = sites.balancer();
     try (Clients clients = clientsWith(preferZone, sites.local())) {
@@ -127,7 +128,7 @@ class TwoSitesIT {
   }
 
   @Fault("instances in two zones are drained and restarted")
-  @FullRunOnly
+  @Tag("long")
   void losesNoRequestWhenInstancesAreDrained(Trial trial) {
     try (Clients clients = clientsWith(preferZone, sites.local())) {
       restartDrained(sites.remote().get(0), () -> awaitOnly(clients, sites.local()));
@@ -150,7 +151,7 @@ class TwoSitesIT {
   }
 
   @Fault("a rolling update restarts the instances in two zones")
-  @FullRunOnly
+  @Tag("long")
   void losesNoRequestDuringARollingUpdate(Trial trial) {
     try (Clients clients = clientsWith(preferZone, sites.local())) {
       List<Long> before = serverPids();
@@ -172,7 +173,7 @@ class TwoSitesIT {
   }
 
   @Fault("prefer_zone is set, changed and removed by reloading the settings")
-  @FullRunOnly
+  @Tag("long")
   void appliesAReloadedPreference(Trial trial) {
     try (Clients clients = clientsWith("", sites.all())) {
       sites.reload("prefer_zone: '*'\n");
@@ -215,7 +216,7 @@ class TwoSitesIT {
   }
 
   @Fault("only gossip between two sites is blocked, and then a remote instance crashes")
-  @FullRunOnly
+  @Tag("long")
   void retainsTheInstancesThatRespond(Trial trial) {
     try (Clients clients = clientsWith("", sites.all())) {
       sites.cutGossip();
