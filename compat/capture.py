@@ -16,6 +16,7 @@ import sys
 RPC_PORT, SERF_PORT, PEER_PORT = 7373, 7946, 7947
 ETHERNET_HEADER = 14
 ALL_PROTOCOLS, IPV4 = 0x0003, 0x0800
+SOL_PACKET, PACKET_STATISTICS = 263, 6
 MAX_PER_KIND = 80
 
 
@@ -88,6 +89,9 @@ def capture():
                     next_byte[key] = (sequence + len(data)) % (1 << 32)
                     streams[key] += data
     except KeyboardInterrupt:
+        _, dropped = struct.unpack("II", sock.getsockopt(SOL_PACKET, PACKET_STATISTICS, 8))
+        if dropped:
+            print(f"warning: the kernel dropped {dropped} packets, so messages may be missing; repeat the capture")
         return streams, packets
 
 

@@ -12,6 +12,7 @@ import sys
 CONTAINERS = json.loads(pathlib.Path(sys.argv[2]).read_text())
 RESPONSES = {
     "/_ping": "OK",
+    "/networks/backend": {"Driver": "bridge"},
     "/containers/json": [{"Id": one["Id"], "Names": [one["Name"]]} for one in CONTAINERS],
     **{f"/containers/{one['Id']}/json": one for one in CONTAINERS},
 }

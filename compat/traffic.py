@@ -1,7 +1,8 @@
 """Serves an application on several nodes, and sends it requests through HAProxy; see make-messages.
 
 traffic.py URL NUMBER... listens on port 8080 of each 127.0.0.NUMBER. An instance responds with status 500 while
-the file mNUMBER.broken exists, or while its key shop/app contains "bad".
+the file mNUMBER.broken exists, or while its key shop/app contains "bad". It responds with status 302 while
+that key contains "loop".
 """
 import contextlib
 import http.server
@@ -16,8 +17,9 @@ class Application(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         node = "m" + self.server.server_address[0].rsplit(".")[-1]
         key = pathlib.Path(node, "shop/app.json")
-        is_broken = pathlib.Path(node + ".broken").exists() or (key.exists() and "bad" in key.read_text())
-        self.send_response(500 if is_broken else 200)
+        value = key.read_text() if key.exists() else ""
+        is_broken = pathlib.Path(node + ".broken").exists() or "bad" in value
+        self.send_response(500 if is_broken else 302 if "loop" in value else 200)
         self.end_headers()
 
 
