@@ -1,6 +1,7 @@
 package io.github.serfhandler.config;
 
 import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
+import static io.github.serfhandler.testing.FrozenMessages.NINTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,6 +22,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
+import io.github.serfhandler.testing.ReleaseTest;
 import io.github.serfhandler.testing.ShopNode;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -226,5 +228,25 @@ class FrozenConfigMessagesTest {
             ConfigEvent.PREVIEW)) {
       assertThat(release.all(event.wireName(), "event", "query")).isNotEmpty();
     }
+  }
+
+  @ReleaseTest(since = NINTH)
+  void readsAndWritesATentativeUpdate() {
+    Message frozen = release.find("etcd/config_updated", "event", "\"t\":");
+    ConfigMessage message = ConfigMessage.parse(frozen.bytes());
+
+    assertThat(message.isTentative()).isTrue();
+    assertThat(ConfigMessage.tentative(message.update())).isEqualTo(frozen.bytes());
+  }
+
+  @ReleaseTest(since = NINTH)
+  void readsAndWritesTheSourceTime() {
+    Message frozen = release.find("signed/config_updated", "query", "purged");
+    Update update = ConfigMessage.parse(frozen.bytes()).update();
+
+    assertThat(update.authorship().sourceTime())
+        .isEqualTo(JsonValue.parse(frozen.text()).required("at").asLong());
+    assertThat(JsonValue.parse(ConfigMessage.withEffects(update)).member("at"))
+        .isEqualTo(JsonValue.parse(frozen.text()).member("at"));
   }
 }

@@ -1,11 +1,12 @@
 package io.github.serfhandler.discovery;
 
-import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static io.github.serfhandler.testing.FrozenMessages.SEVENTH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.FrozenMessages;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -15,6 +16,8 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads the results that a released load balancer saved while its requests failed. */
 class FrozenReachabilityFileTest {
@@ -35,10 +38,11 @@ class FrozenReachabilityFileTest {
     assertThat(saved.unreachable()).isEmpty();
   }
 
-  @Test
-  void readsTheEjectedInstances() throws IOException {
-    Reachability saved =
-        read(EIGHTH.read("traffic/reachability-ejected.json"), "2027-01-02T03:31:30Z");
+  @ParameterizedTest
+  @EnumSource(from = "EIGHTH")
+  void readsTheEjectedInstances(FrozenMessages release) throws IOException {
+    String content = release.read("traffic/reachability-ejected.json");
+    Reachability saved = read(content, JsonValue.parse(content).required("time").asText());
 
     assertThat(saved.ejected().get("shop/web"))
         .containsExactly(new InetSocketAddress("127.0.0.2", 8080));

@@ -1,6 +1,7 @@
 package io.github.serfhandler.docker;
 
 import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
+import static io.github.serfhandler.testing.FrozenMessages.NINTH;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,7 +34,7 @@ class FrozenLabelsTest {
                 .map(Container::parse)
                 .filter(Container::asksForRegistration)
                 .flatMap(one -> ContainerServices.of(one, one.network(), host).services.stream()))
-        .hasSize(release == FIFTH ? 6 : 10)
+        .hasSize(release == FIFTH ? 6 : release.compareTo(NINTH) < 0 ? 10 : 12)
         .containsExactlyInAnyOrderElementsOf(
             SavedRegistrations.parse(release.readSetup("registrations.json")));
   }

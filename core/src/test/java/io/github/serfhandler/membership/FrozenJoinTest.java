@@ -2,10 +2,10 @@ package io.github.serfhandler.membership;
 
 import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
 import static io.github.serfhandler.testing.FrozenMessages.SEVENTH;
+import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
@@ -18,6 +18,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
+import io.github.serfhandler.testing.ReleaseTest;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -96,7 +97,8 @@ class FrozenJoinTest {
                   case FIFTH -> "2026-12-29T05:44:49Z";
                   case SIXTH -> "2026-12-31T07:34:35Z";
                   case SEVENTH -> "2027-01-01T19:18:11Z";
-                  default -> "2027-01-03T03:27:13Z";
+                  case EIGHTH -> "2027-01-03T03:27:13Z";
+                  default -> "2027-01-05T17:53:16Z";
                 }));
     assertThat(release.readSetup("init/etc/serf-handler/cluster.json"))
         .contains("%016x".formatted(token.clusterId()));
@@ -105,18 +107,16 @@ class FrozenJoinTest {
         .endsWith(tokenFor(token.members()).text());
   }
 
-  @Test
+  @ReleaseTest(since = SEVENTH)
   void readsAndWritesATokenWithADnsName() {
-    assumeTrue(release.compareTo(SEVENTH) >= 0, "the seventh release added DNS names");
     JoinToken named = tokenIn("invitation-host.txt", "init");
     assertThat(named.members()).isEqualTo(token.members());
     assertThat(named.hosts()).containsExactly(new JoinHost("serf.test", 7947));
     assertThat(named.signing()).isEmpty();
   }
 
-  @Test
+  @ReleaseTest(since = SEVENTH)
   void readsAndWritesATokenWithTrustedKeys() {
-    assumeTrue(release.compareTo(SEVENTH) >= 0, "the seventh release added trusted keys");
     JoinToken trusting = tokenIn("invitation-trust.txt", "init-trust");
     String keys = release.readSetup("trusted-keys.txt").strip();
     assertThat(trusting.signing())
@@ -168,9 +168,8 @@ class FrozenJoinTest {
     assertThat(lastRequest).isEqualTo(probe.request());
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void asksAndRespondsHowManyServicesAMemberKnows() throws Exception {
-    assumeTrue(release != FIFTH, "the sixth release added this request");
     Exchange count = exchange("services_of");
     JoinClient client = clientOf(count, request -> count.response());
     assertThat(client.servicesOf(released.address(), "second")).isZero();
@@ -178,9 +177,8 @@ class FrozenJoinTest {
     assertThat(respond(count, keyring, INVITER, JOINER)).isEqualTo(count.response());
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void looksUpANameAtFurtherMembers() throws Exception {
-    assumeTrue(release != FIFTH, "the sixth release added this request");
     Exchange free = exchange("lookup");
     Exchange taken = exchange("gone");
     Member gone =

@@ -65,29 +65,30 @@ class FrozenTrafficMessagesTest {
     assertThat(RequestQuery.markObserver(plain, RequestQuery.NAME)).isEqualTo(marked);
   }
 
-  @Test
-  void readsAndWritesTheTrafficOfABatch() {
+  @ParameterizedTest
+  @EnumSource(from = "EIGHTH")
+  void readsAndWritesTheTrafficOfABatch(FrozenMessages release) {
     String name = "traffic/" + TrafficQuery.NAME;
-    for (Message frozen : EIGHTH.all(name, "query")) {
+    for (Message frozen : release.all(name, "query")) {
       assertThat(TrafficQuery.parse(frozen.bytes()).payload())
           .asString(UTF_8)
           .isEqualTo(frozen.text());
     }
-    for (Message frozen : EIGHTH.all(name, "response")) {
+    for (Message frozen : release.all(name, "response")) {
       assertThat(TrafficReport.parse(frozen.bytes()).payload())
           .asString(UTF_8)
           .isEqualTo(frozen.text());
     }
-    assertThat(TrafficQuery.parse(EIGHTH.find(name, "query", "\"n\":1").bytes()).nodes())
+    assertThat(TrafficQuery.parse(release.find(name, "query", "\"n\":1").bytes()).nodes())
         .containsExactly(Aliases.of("m4"));
-    assertThat(TrafficReport.parse(EIGHTH.find(name, "response", "outlier").bytes()).seen())
-        .isEqualTo(new FailureRate(39, 54));
-    byte[] marked = EIGHTH.find("traffic/service_reach", "response", TrafficQuery.NAME).bytes();
+    assertThat(TrafficReport.parse(release.find(name, "response", "outlier").bytes()).seen())
+        .isEqualTo(release == EIGHTH ? new FailureRate(39, 54) : new FailureRate(42, 53));
+    byte[] marked = release.find("traffic/service_reach", "response", TrafficQuery.NAME).bytes();
     assertThat(RequestQuery.isFromObserver(marked, TrafficQuery.NAME)).isTrue();
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"SEVENTH", "EIGHTH"})
+  @EnumSource(from = "SEVENTH")
   void readsAndWritesTheProblemsInStatusResponses(FrozenMessages release) {
     List<Problem> problems = new ArrayList<>();
     for (Message frozen : release.all("traffic/" + NodeStatus.QUERY, "response")) {

@@ -36,7 +36,10 @@ public enum FrozenMessages {
   SEVENTH,
 
   /** The messages of commit c4d3b7f9, version 0.1.0. */
-  EIGHTH;
+  EIGHTH,
+
+  /** The messages of commit 6bba3d26, version 0.2.0. */
+  NINTH;
 
   /**
    * One captured message.

@@ -1,14 +1,17 @@
 package io.github.serfhandler.app.setup;
 
+import static io.github.serfhandler.app.upgrade.FrozenRelease.FIFTH;
+import static io.github.serfhandler.app.upgrade.FrozenRelease.SEVENTH;
+import static io.github.serfhandler.app.upgrade.FrozenRelease.SIXTH;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.upgrade.FrozenRelease;
+import io.github.serfhandler.app.upgrade.ReleaseTest;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.files.Checksum;
@@ -30,35 +33,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads and writes the files of {@code init} and {@code join} in {@code compat/setup}. */
 @ParameterizedClass
-@ValueSource(strings = {"fifth", "sixth", "seventh", "eighth"})
+@EnumSource(value = FrozenRelease.class, from = "FIFTH")
 class FrozenNodeFilesTest {
   private static final String KEEP_SERF = IncludedSerf.HOME + "/scripts/runtime/keep-serf";
 
   private final Path frozen;
   private final boolean isFifth;
-  private final boolean hasTrust;
   private final long clusterId;
 
   @TempDir Path root;
   private boolean hasDockerGroup = true;
   private boolean isDiskFull;
 
-  FrozenNodeFilesTest(String release) {
-    frozen = Path.of("..", "compat", "setup", release);
-    isFifth = release.equals("fifth");
-    clusterId =
-        switch (release) {
-          case "fifth" -> 0xfbccfb71daa18b85L;
-          case "sixth" -> 0xa50e6b43432c9df1L;
-          case "seventh" -> 0x8a39f9f97c6c9210L;
-          default -> 0xff7d81e20ba04e80L;
-        };
-    hasTrust = !isFifth && !release.equals("sixth");
+  FrozenNodeFilesTest(FrozenRelease release) throws IOException {
+    frozen = release.setup("");
+    isFifth = release == FIFTH;
+    JsonValue setup = JsonValue.parse(Files.readString(frozen.resolve("init" + NodeFiles.SETUP)));
+    clusterId = Long.parseUnsignedLong(setup.required("cluster_id").asText(), 16);
   }
 
   /** Copies the files that a command wrote, with their permissions. */
@@ -134,11 +130,18 @@ class FrozenNodeFilesTest {
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 
-  @ParameterizedTest
-  @CsvSource({"init-trust, 192.0.2.3, false", "join-ephemeral, 192.0.2.4, true"})
-  void readsAndWritesTrustedKeysAndTheEphemeralOption(
-      String command, String address, boolean isEphemeral) throws Exception {
-    assumeTrue(hasTrust, "the seventh release added these options");
+  @ReleaseTest(since = SEVENTH)
+  void readsAndWritesTrustedKeys() throws Exception {
+    assertTrustedKeys("init-trust", "192.0.2.3", /* isEphemeral= */ false);
+  }
+
+  @ReleaseTest(since = SEVENTH)
+  void readsAndWritesTheEphemeralOption() throws Exception {
+    assertTrustedKeys("join-ephemeral", "192.0.2.4", /* isEphemeral= */ true);
+  }
+
+  private void assertTrustedKeys(String command, String address, boolean isEphemeral)
+      throws Exception {
     Machine machine = machineAfter(command);
     NodeSetup setup = new NodeInstaller(machine).setup().orElseThrow();
     String keys = Files.readString(frozen.resolve("trusted-keys.txt")).strip();
@@ -148,9 +151,8 @@ class FrozenNodeFilesTest {
     assertCommonFiles(machine, "eth0=" + address);
   }
 
-  @Test
+  @ReleaseTest(since = SEVENTH)
   void keepsTheShutdownUnitOfAnEphemeralNode() throws Exception {
-    assumeTrue(hasTrust, "the seventh release added this unit");
     Machine unused = machineAfter("join-ephemeral");
     Machine machine =
         new Machine(
@@ -209,9 +211,8 @@ class FrozenNodeFilesTest {
     }
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void readsTheIdentityAndTheSecondaryAddresses() throws IOException {
-    assumeFalse(isFifth, "the sixth release added these files");
     assertThat(NodeIdentity.parse(saved(NodeIdentity.FILE)))
         .isEqualTo(
             new NodeIdentity(
@@ -251,9 +252,9 @@ class FrozenNodeFilesTest {
         .doesNotContain("interface");
   }
 
-  @Test
+  /** Later releases save the last address. */
+  @ReleaseTest(only = FIFTH)
   void recoversADualStackMachineThatLostItsAddressBeforeTheUpgrade() throws Exception {
-    assumeTrue(isFifth, "later releases save the last address");
     Machine machine = machineAfter("init");
     edit(machine, NodeFiles.SERF_CONFIG, "\"interface\": \"eth0\"", "\"bind\": \"192.0.2.1:7946\"");
 

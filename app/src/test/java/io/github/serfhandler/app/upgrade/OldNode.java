@@ -28,7 +28,6 @@ import java.util.Map;
  * test's thread.
  */
 final class OldNode implements AutoCloseable {
-  private static final Path DATA = Path.of("..", "compat", "data").toAbsolutePath().normalize();
   private static final String OLD_FOLDER = "/tmp/serf-handler-data";
 
   /** Matches the timestamps (milliseconds since 1970) in the state of the mass-loss guard. */
@@ -46,7 +45,6 @@ final class OldNode implements AutoCloseable {
   /**
    * Unpacks the data of a release.
    *
-   * @param version the name of an archive, without its extension
    * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code
    *     fourth}, {@code r1} or {@code r3}, which have the service records of other nodes; or, since
    *     {@code fifth}, {@code r4}, which has containers and whose daemon was killed; or, since
@@ -54,15 +52,15 @@ final class OldNode implements AutoCloseable {
    *     which is a clone; or, since {@code seventh}, {@code r8}, which has the key-value API and a
    *     Java handler; or, since {@code eighth}, {@code r9}, which has purged a key, replaced
    *     signatures and rejected a value, {@code r10}, which runs without the daemon, or {@code
-   *     r11}, which has a journal of its key table
+   *     r11}, which has a journal of its key table; or, since {@code ninth}, {@code r12}, which has
+   *     a crashed container, a host name and checks that have never passed
    */
-  OldNode(Programs programs, Path temp, String version, String name) throws IOException {
+  OldNode(Programs programs, Path temp, FrozenRelease release, String name) throws IOException {
     this.programs = programs;
     this.folder = temp.resolve("serf-handler-data");
     this.name = name;
     Files.createDirectories(temp);
-    String archive = DATA.resolve(version + ".tar.gz").toString();
-    PackagedProgram tar = programs.shell(temp, "tar xzf '" + archive + "'");
+    PackagedProgram tar = programs.shell(temp, "tar xzf '" + release.data() + "'");
     assertThat(tar.status()).as(tar.toString()).isZero();
     Path marker = file(".serf-handler").resolve(reloadMarker(OLD_FOLDER));
     if (Files.exists(marker)) {
@@ -81,6 +79,8 @@ final class OldNode implements AutoCloseable {
         text = text.replaceAll("127[.]0[.]0[.][0-9]+:", serf.address().getHostString() + ":");
       } else if (file.endsWith("guard")) {
         text = text.replaceAll(TIMES, now); // The guard keeps instances for only a day.
+      } else if (file.endsWith("recent-changes.json")) {
+        text = text.replaceAll(TIMES, now); // A change is a suspect for only a day.
       } else if (file.endsWith("out-of-memory.json")) {
         text = text.replaceAll(TIMES, now); // The problem is shown for only ten minutes.
       } else if (file.endsWith("reachability.json")) {
@@ -91,7 +91,7 @@ final class OldNode implements AutoCloseable {
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
       } else if (file.endsWith("record.json")) {
         text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
-      } else if (file.endsWith("key-index.json") && version.equals("seventh")) {
+      } else if (file.endsWith("key-index.json") && release == FrozenRelease.SEVENTH) {
         text = text.replaceFirst("[0-9]+", String.valueOf(KEY_INDEX));
       } else if (file.startsWith(file(".serf-handler/ttl-checks"))) {
         text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
@@ -171,10 +171,14 @@ final class OldNode implements AutoCloseable {
     return "--config=" + folder.resolve(name + ".yml");
   }
 
-  /** Starts the daemon and waits until it receives user events. */
+  /** Starts the daemon and waits until it receives user events. It can resolve no DNS names. */
   PackagedProgram startAgent() {
+    String hosts = "-Djdk.net.hosts.file=/dev/null";
     PackagedProgram agent =
-        programs.start(child -> child.directory(folder.toFile()), "agent", settings());
+        programs.start(
+            child -> child.directory(folder.toFile()).environment().put("JAVA_TOOL_OPTIONS", hosts),
+            "agent",
+            settings());
     FakeStream unused = serf.awaitStream("stream");
     return agent;
   }
@@ -199,8 +203,18 @@ final class OldNode implements AutoCloseable {
 
   /** Returns the body of a response of the daemon's HTTP API. */
   String get(String path) {
+    return request("GET", path);
+  }
+
+  /** Sends a request without a body to the daemon's HTTP API. */
+  void put(String path) {
+    String unused = request("PUT", path);
+  }
+
+  private String request(String method, String path) {
     String url = "http://" + serf.address().getHostString() + ":8500" + path;
-    PackagedProgram curl = programs.shell(folder, "curl -sSf --noproxy '*' " + url);
+    PackagedProgram curl =
+        programs.shell(folder, "curl -sSf --noproxy '*' -X " + method + " " + url);
     assertThat(curl.status()).as(curl.toString()).isZero();
     return curl.out();
   }

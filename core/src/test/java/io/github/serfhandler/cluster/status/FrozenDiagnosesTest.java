@@ -1,19 +1,30 @@
 package io.github.serfhandler.cluster.status;
 
-import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads and writes the messages in which a release reports failed runs and suspect changes. */
+@ParameterizedClass
+@EnumSource(value = FrozenMessages.class, from = "EIGHTH")
 class FrozenDiagnosesTest {
+
+  private final FrozenMessages release;
+
+  FrozenDiagnosesTest(FrozenMessages release) {
+    this.release = release;
+  }
+
   @Test
   void readsAndWritesTheStatusOfANodeWithoutTheDaemon() {
-    Message frozen = EIGHTH.find("signed/" + NodeStatus.QUERY, "response", "deploy");
+    Message frozen = release.find("signed/" + NodeStatus.QUERY, "response", "deploy");
 
     NodeStatus status = EventStatus.TYPE.responseDecoder().apply(frozen.node(), frozen.bytes());
 
@@ -24,8 +35,8 @@ class FrozenDiagnosesTest {
 
   @Test
   void readsAndWritesTheQueryForASuspectChange() {
-    byte[] query = EIGHTH.find("traffic/" + SuspectQuery.NAME, "query", "shop/web").bytes();
-    byte[] response = EIGHTH.find("traffic/" + SuspectQuery.NAME, "response", "shop/app").bytes();
+    byte[] query = release.find("traffic/" + SuspectQuery.NAME, "query", "shop/web").bytes();
+    byte[] response = release.find("traffic/" + SuspectQuery.NAME, "response", "shop/app").bytes();
 
     assertThat(JsonValue.parse(SuspectQuery.parse(query).payload()))
         .isEqualTo(JsonValue.parse(query));

@@ -2,12 +2,12 @@ package io.github.serfhandler.cluster.status;
 
 import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
 import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
+import static io.github.serfhandler.testing.FrozenMessages.NINTH;
 import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
@@ -37,6 +37,7 @@ import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
+import io.github.serfhandler.testing.ReleaseTest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -225,7 +226,9 @@ class FrozenStatusMessagesTest {
 
     DrainAckQuery drain =
         DrainAckQuery.parse(release.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());
-    assertThat(drain).isEqualTo(new DrainAckQuery("m2", List.of("shop/pair:8080"), false));
+    boolean countsConnections = release.compareTo(NINTH) >= 0;
+    assertThat(drain)
+        .isEqualTo(new DrainAckQuery("m2", List.of("shop/pair:8080"), false, countsConnections));
     assertThat(notYet("stays in use")).isEqualTo(Reason.of(Code.FAIL_OPEN, "shop/pair:8080", ""));
     assertThat(drain.answer(snapshot, () -> Reason.NONE))
         .isEqualTo(release.find(DrainAckQuery.NAME, "response", "stays in use").text());
@@ -248,16 +251,14 @@ class FrozenStatusMessagesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "by root, true",
-    "new disks, true",
-    "set by hand, true",
-    "works again, true",
-    "check failed, false"
-  })
+  @CsvSource({"by root, true", "new disks, true", "set by hand, true", "check failed, false"})
   void decidesByTheReasonWhetherAnOutageIsPlanned(String part, boolean isPlanned) {
-    assumeFalse(release == SIXTH && part.equals("works again"), "its capture lacks this sentence");
     assertThat(reason(part).isPlanned()).isEqualTo(isPlanned);
+  }
+
+  @ReleaseTest(except = SIXTH)
+  void treatsARecoveryAsPlanned() {
+    assertThat(reason("works again").isPlanned()).isTrue();
   }
 
   @Test
@@ -277,6 +278,7 @@ class FrozenStatusMessagesTest {
               case SIXTH -> "2026-12-30T07:57:09Z";
               case SEVENTH -> "2026-12-31T19:20:53Z";
               case EIGHTH -> "2027-01-02T03:29:17Z";
+              case NINTH -> "2027-01-04T18:02:53Z";
             });
     DownReasons reasons = reasons("m1", "by root");
     assertThat(

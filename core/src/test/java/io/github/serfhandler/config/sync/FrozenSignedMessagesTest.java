@@ -1,6 +1,5 @@
 package io.github.serfhandler.config.sync;
 
-import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -19,13 +19,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Replays the messages with which a release purged a key and replaced its signing key. */
+@ParameterizedClass
+@EnumSource(value = FrozenMessages.class, from = "EIGHTH")
 class FrozenSignedMessagesTest {
   private static final PeerSecret SECRET = PeerSecret.of("a-test-secret-of-16");
 
-  private static Update update(String part) {
-    return ConfigMessage.parse(EIGHTH.find("signed/config_updated", "query", part).bytes())
+  private final FrozenMessages release;
+
+  FrozenSignedMessagesTest(FrozenMessages release) {
+    this.release = release;
+  }
+
+  private Update update(String part) {
+    return ConfigMessage.parse(release.find("signed/config_updated", "query", part).bytes())
         .update();
   }
 
@@ -41,7 +51,7 @@ class FrozenSignedMessagesTest {
   @Test
   void listsAndReplacesSignatures(@TempDir Path temp) throws InterruptedException {
     List<PublicKey> keys =
-        Stream.of(EIGHTH.read("signed/public-keys.txt").strip().split(",", -1))
+        Stream.of(release.read("signed/public-keys.txt").strip().split(",", -1))
             .map(PublicKey::parse)
             .toList();
     Optional<PublicKey> newKey = Optional.of(keys.get(1));
@@ -51,7 +61,7 @@ class FrozenSignedMessagesTest {
     PeerRoute route = SignatureExchange.route(SECRET, node.replica, newKey, () -> true);
     MessageCipher cipher = new MessageCipher(SECRET);
 
-    List<Message> frozen = EIGHTH.all("signed/peer_port", "request", "response");
+    List<Message> frozen = release.all("signed/peer_port", "request", "response");
     for (int i = 0; i < frozen.size(); i += 2) {
       if (frozen.get(i).text().startsWith("POST " + SignatureExchange.PATH)) {
         byte[] request = frozen.get(i).httpBody();

@@ -1,13 +1,11 @@
 package io.github.serfhandler.service.replication;
 
-import static io.github.serfhandler.testing.FrozenMessages.EIGHTH;
 import static io.github.serfhandler.testing.FrozenMessages.SIXTH;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata;
@@ -29,6 +27,7 @@ import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.HeardReleases;
+import io.github.serfhandler.testing.ReleaseTest;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -251,11 +250,10 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void acceptsARecordThatItsOwnerSendsUnasked() {
-    assumeTrue(hasFormat(), "the sixth release added this");
     // The capture keeps only one of the identical messages to all nodes.
-    String receiver = release == SIXTH || release == EIGHTH ? "m2" : "m1";
+    String receiver = receivedBy("m1").anyMatch(json -> isRecordOf("m6", json)) ? "m1" : "m2";
     JsonObject offer =
         receivedBy(receiver).filter(json -> isRecordOf("m6", json)).findFirst().orElseThrow();
     assertThat(offer.member("id")).isEmpty();
@@ -285,9 +283,8 @@ class FrozenRecordMessagesTest {
     return byNode;
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void sendsTheSameResponseToARequestForSeveralRecords() {
-    assumeTrue(hasFormat(), "the sixth release added this");
     JsonObject response = batchResponse();
     String owner = response.required("node").asText();
     recordsIn(response).values().forEach(one -> records.put(NodeRecord.parse(one.asObject())));
@@ -300,9 +297,8 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void requestsSeveralRecordsAtOnce() {
-    assumeTrue(hasFormat(), "the sixth release added this");
     JsonObject response = batchResponse();
     Map<String, JsonValue> frozen = recordsIn(response);
     try (RecordExchange exchange = exchange("m7", release.members("members-at-the-end.json"))) {
@@ -335,9 +331,8 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  @Test
+  @ReleaseTest(since = SIXTH)
   void readsTheWeightAndTheHaproxyCheckOfADefinition() {
-    assumeTrue(hasFormat(), "the sixth release added this");
     records.put(NodeRecord.parse(requireNonNull(recordsIn(batchResponse()).get("m2")).asObject()));
     Catalog catalog = records.apply(Catalog.of(release.members("members-at-the-end.json")));
     assertThat(

@@ -2,24 +2,23 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.upgrade.FrozenRelease;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs {@code config status} against the responses of released nodes, from {@code compat/messages}.
  */
 class FrozenStatusResponsesTest {
-  private static final Path MESSAGES = Path.of("..", "compat", "messages");
-
   /** Returns the summary that the command prints when all nodes give the same response. */
-  private static String summary(String release, String part, String... subject) throws IOException {
+  private static String summary(FrozenRelease release, String part, String... subject)
+      throws IOException {
     String response =
-        Files.readAllLines(MESSAGES.resolve(release).resolve("config_status.txt")).stream()
+        Files.readAllLines(release.messages("config_status.txt")).stream()
             .filter(line -> line.startsWith("response ") && line.contains(part))
             .map(line -> line.split(" ", 4)[3])
             .findFirst()
@@ -35,8 +34,8 @@ class FrozenStatusResponsesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fourth", "fifth", "sixth", "seventh", "eighth"})
-  void decidesByTheReasonWhetherTheNodesOnlyNeedTime(String release) throws IOException {
+  @EnumSource(from = "FOURTH")
+  void decidesByTheReasonWhetherTheNodesOnlyNeedTime(FrozenRelease release) throws IOException {
     assertThat(summary(release, "\"why\":\"waiting for ", "shop", "slow")).contains("; wait");
     assertThat(summary(release, ": waiting for ", "shop")).contains("; wait");
     assertThat(summary(release, "version 1: check failed", "shop")).contains("; fix");

@@ -1,0 +1,2 @@
+# Written by serf-handler init or join, which overwrite any changes.
+docker.socket: '/run/docker.sock'
