@@ -123,7 +123,7 @@ maven_tests() {
 }
 
 # test_sources -l|-L TAGS NAME: lists the test sources with this name that have (-l) or lack (-L) one of the tags.
-test_sources() { find -- */src/test/java examples/*/src/test/java -path "*/$3.java" -exec grep -E "$1" "@Tag\(\"($2)\"\)" {} + || :; }
+test_sources() { find -- */src/test/java -path "*/$3.java" -exec grep -E "$1" "@(Arch)?Tag\(\"($2)\"\)" {} + || :; }
 
 # Reads a list of test sources, and fails unless each class has a result. Maven is silent if a filter selects too little.
 expect_results() {

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 class TiersTest {
   private static final Path ROOT = Path.of("..");
   private static final String LONG_TIER = "scripts/testing/long-tier.sh";
+  private static final String TEST_FILE = ".*(Test|IT)\\.java";
   private static final String TEST_METHOD =
-      "^\\s*@(Test|ParameterizedTest|RepeatedTest|TestFactory|Property|Example|ArchTest|Fault)\\b";
+      "^\\s*@(\\w*Test|TestFactory|TestTemplate|Property|Example|Fault|PerRelease)\\b";
 
   @Test
   void aTierSelectsEachTestClass() throws IOException {
@@ -31,8 +32,9 @@ class TiersTest {
     for (String file : classes) {
       String module = file.substring(0, file.indexOf("/src/"));
       assertThat(modules).as("the modules that ./test runs, for %s", file).contains(module);
-      assertThat(file).as("a name that Maven selects").matches(".*(Test|IT)\\.java");
-      assertThat(find("@Tag\\(([^)]*)\\)", file).stream().map(tag -> tag.replace("\"", "")))
+      assertThat(file).as("a name that Maven selects").matches(TEST_FILE);
+      assertThat(
+              find("@(?:Arch)?Tag\\(([^)]*)\\)", file).stream().map(tag -> tag.replace("\"", "")))
           .as("the tags of %s", file)
           .isSubsetOf(selectedTags(module, file));
       assertThat(find("^\\s*(@(?:En|Dis)abled\\w*)", file))
@@ -75,14 +77,14 @@ class TiersTest {
         .containsExactlyInAnyOrderElementsOf(find("^part_(\\w+)\\(\\)", LONG_TIER));
   }
 
-  /** Returns the paths of the sources that have a test method, relative to the root. */
+  /** Returns the paths of the test classes, relative to the root. */
   private static List<String> testClasses() throws IOException {
     List<String> classes = new ArrayList<>();
     for (Path parent : List.of(ROOT, ROOT.resolve("examples"))) {
       try (Stream<Path> modules = Files.list(parent)) {
         for (Path sources : modules.map(module -> module.resolve("src/test/java")).toList()) {
           for (String file : javaFiles(sources)) {
-            if (!find(TEST_METHOD, file).isEmpty() && isRunnable(file)) {
+            if (file.matches(TEST_FILE) || (hasTests(file) && isRunnable(file))) {
               classes.add(file);
             }
           }
@@ -90,6 +92,10 @@ class TiersTest {
       }
     }
     return classes;
+  }
+
+  private static boolean hasTests(String file) throws IOException {
+    return !find(TEST_METHOD, file).isEmpty();
   }
 
   private static boolean isRunnable(String file) throws IOException {

@@ -22,7 +22,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
-import io.github.serfhandler.testing.ReleaseTest;
+import io.github.serfhandler.testing.PerRelease;
 import io.github.serfhandler.testing.ShopNode;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -230,7 +230,7 @@ class FrozenConfigMessagesTest {
     }
   }
 
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void readsAndWritesATentativeUpdate() {
     Message frozen = release.find("etcd/config_updated", "event", "\"t\":");
     ConfigMessage message = ConfigMessage.parse(frozen.bytes());
@@ -239,7 +239,7 @@ class FrozenConfigMessagesTest {
     assertThat(ConfigMessage.tentative(message.update())).isEqualTo(frozen.bytes());
   }
 
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void readsAndWritesTheSourceTime() {
     Message frozen = release.find("signed/config_updated", "query", "purged");
     Update update = ConfigMessage.parse(frozen.bytes()).update();

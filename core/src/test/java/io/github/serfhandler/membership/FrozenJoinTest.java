@@ -18,7 +18,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
-import io.github.serfhandler.testing.ReleaseTest;
+import io.github.serfhandler.testing.PerRelease;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -107,7 +107,7 @@ class FrozenJoinTest {
         .endsWith(tokenFor(token.members()).text());
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void readsAndWritesATokenWithADnsName() {
     JoinToken named = tokenIn("invitation-host.txt", "init");
     assertThat(named.members()).isEqualTo(token.members());
@@ -115,7 +115,7 @@ class FrozenJoinTest {
     assertThat(named.signing()).isEmpty();
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void readsAndWritesATokenWithTrustedKeys() {
     JoinToken trusting = tokenIn("invitation-trust.txt", "init-trust");
     String keys = release.readSetup("trusted-keys.txt").strip();
@@ -168,7 +168,7 @@ class FrozenJoinTest {
     assertThat(lastRequest).isEqualTo(probe.request());
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void asksAndRespondsHowManyServicesAMemberKnows() throws Exception {
     Exchange count = exchange("services_of");
     JoinClient client = clientOf(count, request -> count.response());
@@ -177,7 +177,7 @@ class FrozenJoinTest {
     assertThat(respond(count, keyring, INVITER, JOINER)).isEqualTo(count.response());
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void looksUpANameAtFurtherMembers() throws Exception {
     Exchange free = exchange("lookup");
     Exchange taken = exchange("gone");

@@ -11,7 +11,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.upgrade.FrozenRelease;
-import io.github.serfhandler.app.upgrade.ReleaseTest;
+import io.github.serfhandler.app.upgrade.PerRelease;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.files.Checksum;
@@ -130,12 +130,12 @@ class FrozenNodeFilesTest {
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void readsAndWritesTrustedKeys() throws Exception {
     assertTrustedKeys("init-trust", "192.0.2.3", /* isEphemeral= */ false);
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void readsAndWritesTheEphemeralOption() throws Exception {
     assertTrustedKeys("join-ephemeral", "192.0.2.4", /* isEphemeral= */ true);
   }
@@ -151,7 +151,7 @@ class FrozenNodeFilesTest {
     assertCommonFiles(machine, "eth0=" + address);
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void keepsTheShutdownUnitOfAnEphemeralNode() throws Exception {
     Machine unused = machineAfter("join-ephemeral");
     Machine machine =
@@ -211,7 +211,7 @@ class FrozenNodeFilesTest {
     }
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void readsTheIdentityAndTheSecondaryAddresses() throws IOException {
     assertThat(NodeIdentity.parse(saved(NodeIdentity.FILE)))
         .isEqualTo(
@@ -253,7 +253,7 @@ class FrozenNodeFilesTest {
   }
 
   /** Later releases save the last address. */
-  @ReleaseTest(only = FIFTH)
+  @PerRelease(only = FIFTH)
   void recoversADualStackMachineThatLostItsAddressBeforeTheUpgrade() throws Exception {
     Machine machine = machineAfter("init");
     edit(machine, NodeFiles.SERF_CONFIG, "\"interface\": \"eth0\"", "\"bind\": \"192.0.2.1:7946\"");

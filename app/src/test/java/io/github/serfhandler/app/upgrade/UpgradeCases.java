@@ -128,7 +128,7 @@ abstract class UpgradeCases {
    * The other nodes are not running, so most services are known only from the stored service
    * records.
    */
-  @ReleaseTest(since = FOURTH)
+  @PerRelease(since = FOURTH)
   void keepsRecordsAndCheckStates() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r1")) {
       Path expected = node.beside("expected/r1-services.json");
@@ -156,7 +156,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = FOURTH)
+  @PerRelease(since = FOURTH)
   void keepsAFailedNodeCheckAndNodeMaintenance() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r3")) {
       PackagedProgram agent = restart(node);
@@ -167,7 +167,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = FOURTH)
+  @PerRelease(since = FOURTH)
   void keepsAuthorsMessagesAndArchivedDeletions() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r1")) {
       String history = node.run("config", "history", "shop", "db", "--format=json");
@@ -181,7 +181,7 @@ abstract class UpgradeCases {
   }
 
   /** Docker is not running, so the containers are known only from the saved registrations. */
-  @ReleaseTest(since = FIFTH)
+  @PerRelease(since = FIFTH)
   void keepsTheJournalTtlReportsAndContainersAfterACrash() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r4")) {
       Path registrations = node.file(".serf-handler/registrations.json");
@@ -199,7 +199,7 @@ abstract class UpgradeCases {
   }
 
   /** Scripts read tables by position, so a new column must be the last. */
-  @ReleaseTest(since = FIFTH)
+  @PerRelease(since = FIFTH)
   void keepsTheOrderOfColumns() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r1")) {
       PackagedProgram agent = restart(node);
@@ -218,14 +218,14 @@ abstract class UpgradeCases {
     return table.lines().findFirst().orElseThrow().strip().split(" +", -1);
   }
 
-  @ReleaseTest(since = FIFTH)
+  @PerRelease(since = FIFTH)
   void writesTheSameBackup() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r4")) {
       assertContains(node.run("config", "export"), node.beside("expected/r4-backup.json"));
     }
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void readsAndContinuesTheHistory() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r5")) {
       List<JsonValue> printed = parsed(Files.readString(node.beside("expected/r5-changes.json")));
@@ -253,7 +253,7 @@ abstract class UpgradeCases {
   }
 
   /** The node prefers Berlin, where the mass-loss guard retains only unreachable web instances. */
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void keepsZonesAndUnreachableInstances() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r5")) {
       Path services = node.file("services.json");
@@ -276,7 +276,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void keepsTheReasonsOfDrainsAndTheOptionsForHaproxy() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r5")) {
       Files.delete(node.beside("r5-haproxy.cfg"));
@@ -292,7 +292,7 @@ abstract class UpgradeCases {
   }
 
   /** The original is not running, so only the saved identity shows that the node is a clone. */
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void remembersACloneADamagedFileAndAnExhaustedHeap() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r7")) {
       Path problems = node.file(".serf-handler/problems.json");
@@ -309,7 +309,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(only = SEVENTH)
+  @PerRelease(only = SEVENTH)
   void continuesAfterTheSavedKeyIndex() throws IOException {
     try (OldNode node = applicationNode()) {
       PackagedProgram agent = node.startAgent().awaitErr("HTTP API listening");
@@ -322,7 +322,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void repeatsOnlyTheFailedCallOfAJavaHandler() throws IOException {
     try (OldNode node = applicationNode()) {
       Path calls = Files.writeString(node.beside("changes.txt"), "");
@@ -334,7 +334,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void keepsACheckThatCannotRun() throws IOException {
     try (OldNode node = applicationNode()) {
       PackagedProgram agent = restart(node, "cache");
@@ -345,7 +345,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void remembersThatAFailedNodeIsEphemeral() throws IOException {
     try (OldNode node = applicationNode()) {
       String saved = Files.readString(node.file(".serf-handler/" + KnownNodes.FILE));
@@ -353,7 +353,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = SEVENTH)
+  @PerRelease(since = SEVENTH)
   void endsTheDrainOfAShutdown() throws IOException {
     try (OldNode node = applicationNode()) {
       for (String file : List.of("drained.json", "drain-owners.json", "drain-reasons.json")) {
@@ -368,7 +368,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = EIGHTH)
+  @PerRelease(since = EIGHTH)
   void keepsTheIndexesOfKeysAfterACrash() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r11")) {
       PackagedProgram agent = node.startAgent().awaitErr("HTTP API listening");
@@ -379,7 +379,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = EIGHTH)
+  @PerRelease(since = EIGHTH)
   void keepsPurgeMarkersAndReplacedSignatures() throws Exception {
     try (OldNode node = new OldNode(programs, temp, release, "r9")) {
       ConfigStore store = store(node);
@@ -400,7 +400,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = EIGHTH)
+  @PerRelease(since = EIGHTH)
   void remembersThatAValueFailedItsVerification() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r9")) {
       PackagedProgram agent =
@@ -411,7 +411,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = EIGHTH)
+  @PerRelease(since = EIGHTH)
   void reportsAFailedRunWithoutTheDaemon() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r10")) {
       assertThat(node.runWithAnyStatus("status", "--format=json").out())
@@ -420,7 +420,7 @@ abstract class UpgradeCases {
   }
 
   /** Docker is not running, and the host name no longer resolves. */
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void keepsResolvedAddressesContainerAddressesAndDrainTimeouts() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r12")) {
       PackagedProgram agent = restart(node, "stream").awaitErr("HTTP API listening");
@@ -433,7 +433,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void remembersACrashedContainer() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r12")) {
       Path problems = node.file(".serf-handler/problems.json");
@@ -446,7 +446,7 @@ abstract class UpgradeCases {
   }
 
   /** Both instances are critical, so the service would fail open if they had ever been healthy. */
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void remembersThatChecksHaveNeverPassed() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r12")) {
       PackagedProgram agent = restart(node, "stream").awaitErr("HTTP API listening");
@@ -463,7 +463,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void blamesNoChangeForAServiceThatIsRemovedDuringTheUpgrade() throws IOException {
     try (OldNode node = new OldNode(programs, temp, release, "r12")) {
       Path changes = node.file(".serf-handler/recent-changes.json");
@@ -480,7 +480,7 @@ abstract class UpgradeCases {
     }
   }
 
-  @ReleaseTest(since = NINTH)
+  @PerRelease(since = NINTH)
   void keepsTheSourceTimeOfAVersion() throws Exception {
     try (OldNode node = new OldNode(programs, temp, release, "r12")) {
       assertThat(store(node).entry(Key.parse("shop/dated")).orElseThrow().authorship().sourceTime())

@@ -37,7 +37,7 @@ import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
-import io.github.serfhandler.testing.ReleaseTest;
+import io.github.serfhandler.testing.PerRelease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -256,7 +256,7 @@ class FrozenStatusMessagesTest {
     assertThat(reason(part).isPlanned()).isEqualTo(isPlanned);
   }
 
-  @ReleaseTest(except = SIXTH)
+  @PerRelease(except = SIXTH)
   void treatsARecoveryAsPlanned() {
     assertThat(reason("works again").isPlanned()).isTrue();
   }

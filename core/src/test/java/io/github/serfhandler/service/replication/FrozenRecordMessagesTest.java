@@ -27,7 +27,7 @@ import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.HeardReleases;
-import io.github.serfhandler.testing.ReleaseTest;
+import io.github.serfhandler.testing.PerRelease;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -250,7 +250,7 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void acceptsARecordThatItsOwnerSendsUnasked() {
     // The capture keeps only one of the identical messages to all nodes.
     String receiver = receivedBy("m1").anyMatch(json -> isRecordOf("m6", json)) ? "m1" : "m2";
@@ -283,7 +283,7 @@ class FrozenRecordMessagesTest {
     return byNode;
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void sendsTheSameResponseToARequestForSeveralRecords() {
     JsonObject response = batchResponse();
     String owner = response.required("node").asText();
@@ -297,7 +297,7 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void requestsSeveralRecordsAtOnce() {
     JsonObject response = batchResponse();
     Map<String, JsonValue> frozen = recordsIn(response);
@@ -331,7 +331,7 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  @ReleaseTest(since = SIXTH)
+  @PerRelease(since = SIXTH)
   void readsTheWeightAndTheHaproxyCheckOfADefinition() {
     records.put(NodeRecord.parse(requireNonNull(recordsIn(batchResponse()).get("m2")).asObject()));
     Catalog catalog = records.apply(Catalog.of(release.members("members-at-the-end.json")));

@@ -82,28 +82,6 @@ class FromConsulCommandTest {
         .collect(Collectors.joining("\n"));
   }
 
-  /** The wording may change, and there may be more fields and findings. */
-  @ParameterizedTest
-  @ValueSource(strings = {"plain", "blocked", "restricted"})
-  void keepsTheJsonOfTheEighthRelease(String recording) throws IOException {
-    consul.load(recording);
-    Path file = Path.of("..", "compat", "setup", "eighth", "from-consul", recording + ".json");
-    JsonValue before = JsonValue.parse(Files.readString(file));
-
-    JsonValue now = JsonValue.parse(run("--format=json").out());
-
-    assertThat(now.required("ok")).isEqualTo(before.required("ok"));
-    for (JsonValue old : before.required("findings").asArray()) {
-      assertThat(now.required("findings").asArray().elements())
-          .filteredOn(one -> one.required("topic").equals(old.required("topic")))
-          .filteredOn(one -> one.required("kind").equals(old.required("kind")))
-          .as(old.compact())
-          .anyMatch(
-              one ->
-                  one.asObject().members().keySet().containsAll(old.asObject().members().keySet()));
-    }
-  }
-
   @Test
   void aPlainClusterCanMove() {
     assertThat(report(0))

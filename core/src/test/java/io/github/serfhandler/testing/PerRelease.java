@@ -1,4 +1,4 @@
-package io.github.serfhandler.app.upgrade;
+package io.github.serfhandler.testing;
 
 import static java.util.Objects.requireNonNull;
 
@@ -16,19 +16,19 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.jupiter.params.ParameterInfo;
 
 /**
- * Replaces {@code @Test} in a class whose parameter is a {@link FrozenRelease}, if the test applies
- * only to some releases. For the other releases, no test is generated.
+ * Replaces {@code @Test} in a class whose parameter is a {@link FrozenMessages}, if the test
+ * applies only to some releases. For the other releases, no test is generated.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @TestTemplate
-@ExtendWith(ReleaseTest.Provider.class)
-public @interface ReleaseTest {
+@ExtendWith(PerRelease.Provider.class)
+public @interface PerRelease {
   /** The first release that has the feature. */
-  FrozenRelease since() default FrozenRelease.FIRST;
+  FrozenMessages since() default FrozenMessages.FOURTH;
 
-  /** If not empty, the only releases to which the test applies. */
-  FrozenRelease[] only() default {};
+  /** The releases whose capture lacks the message. */
+  FrozenMessages[] except() default {};
 
   /** Generates the test for the release of the enclosing class, if it applies. Immutable. */
   final class Provider implements TestTemplateInvocationContextProvider {
@@ -45,15 +45,14 @@ public @interface ReleaseTest {
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(
         ExtensionContext context) {
-      ReleaseTest test = context.getRequiredTestMethod().getAnnotation(ReleaseTest.class);
-      FrozenRelease release =
+      PerRelease test = context.getRequiredTestMethod().getAnnotation(PerRelease.class);
+      FrozenMessages release =
           requireNonNull(
               requireNonNull(ParameterInfo.get(context))
                   .getArguments()
-                  .get(0, FrozenRelease.class));
+                  .get(0, FrozenMessages.class));
       boolean applies =
-          release.compareTo(test.since()) >= 0
-              && (test.only().length == 0 || List.of(test.only()).contains(release));
+          release.compareTo(test.since()) >= 0 && !List.of(test.except()).contains(release);
       return applies ? Stream.of(new TestTemplateInvocationContext() {}) : Stream.empty();
     }
   }
