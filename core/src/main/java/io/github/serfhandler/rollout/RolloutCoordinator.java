@@ -201,6 +201,7 @@ public final class RolloutCoordinator {
    *
    * @param soak how long each batch must be healthy before the next one starts
    * @param timeout how long a node may take to become healthy
+   * @param round the time between two steps from the first batch on; at most {@link Rollout#ROUND}
    * @param signer the key that signs the messages; empty for unsigned messages
    * @param verify the program and arguments that must succeed after each batch, within the timeout;
    *     empty for none
@@ -208,6 +209,7 @@ public final class RolloutCoordinator {
   public record Options(
       Duration soak,
       Duration timeout,
+      Duration round,
       Publisher.Limits limits,
       Optional<SigningKey> signer,
       List<String> verify,
@@ -483,8 +485,10 @@ public final class RolloutCoordinator {
   private Duration interval() {
     int jitter =
         Math.floorMod(update.key().toString().hashCode() * incompleteQueries, MAX_JITTER_MILLIS);
+    // The queries before the first batch are counted, and must outlast the takeover delay.
+    Duration round = rollout.batch() == 0 ? Rollout.ROUND : options.round();
     return incompleteQueries <= TOLERATED_QUERIES
-        ? Rollout.ROUND
+        ? round
         : Rollout.ROUND.multipliedBy(2).plusMillis(jitter);
   }
 

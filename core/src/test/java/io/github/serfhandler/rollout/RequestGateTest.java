@@ -78,6 +78,7 @@ class RequestGateTest {
             new RolloutCoordinator.Options(
                 soak,
                 Rollout.TIMEOUT,
+                Rollout.ROUND,
                 Publisher.Limits.DEFAULT,
                 Optional.empty(),
                 command,

@@ -127,6 +127,7 @@ class RolloutMessageSizeTest {
             new RolloutCoordinator.Options(
                 Rollout.SOAK,
                 Rollout.TIMEOUT,
+                Rollout.ROUND,
                 Publisher.Limits.DEFAULT,
                 Optional.empty(),
                 List.of(),

@@ -73,6 +73,7 @@ class RolloutQueueTest {
               new RolloutCoordinator.Options(
                   Duration.ofSeconds(10),
                   Duration.ofMinutes(1),
+                  Rollout.ROUND,
                   Publisher.Limits.DEFAULT,
                   signer,
                   List.of(),

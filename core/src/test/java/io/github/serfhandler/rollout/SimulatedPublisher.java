@@ -47,6 +47,7 @@ final class SimulatedPublisher implements RolloutQueue.Owner {
         new RolloutCoordinator.Options(
             Rollout.SOAK,
             Duration.ofSeconds(world.scenario.timeout),
+            Rollout.ROUND,
             Publisher.Limits.DEFAULT,
             Optional.empty(),
             List.of(),

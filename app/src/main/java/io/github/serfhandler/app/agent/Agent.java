@@ -2,6 +2,7 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Workload.Mode;
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.files.FileStore;

@@ -22,7 +22,12 @@ record CompletenessModule(Context context, Supplier<Cause> cause) implements Age
   public void register(Registry registry) {
     Settings settings = context.settings();
     MissingRecords missing =
-        new MissingRecords(context.records(), cause, context.scheduler()::nanoTime, Daemon.LOG);
+        new MissingRecords(
+            context.records(),
+            cause,
+            context.timing().recordGrace(),
+            context.scheduler()::nanoTime,
+            Daemon.LOG);
     List<ServiceName> names = new ArrayList<>(settings.get(SettingsTable.USES).orElse(List.of()));
     settings.value(SettingsTable.FILES_RENDER).forEach(file -> names.addAll(file.services()));
     RequiredServices required = new RequiredServices(names);

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.doctor.SettingsCheck;
@@ -172,7 +173,7 @@ public final class Daemon {
       throws IOException, InterruptedException {
     StopSignal stop = invocation.stopSignal();
     stop.reloadOnHangup();
-    return run(invocation, invocation.settings(), Timing.DEFAULT, stop, planner, greeting);
+    return run(invocation, invocation.settings(), stop, planner, greeting);
   }
 
   /**
@@ -185,7 +186,6 @@ public final class Daemon {
   public static int run(
       Invocation invocation,
       Settings settings,
-      Timing timing,
       StopSignal stop,
       Function<Settings, Workload> planner,
       Function<Workload, String> greeting)
@@ -198,7 +198,7 @@ public final class Daemon {
     Scheduler scheduler = Scheduler.SYSTEM;
     try (BackgroundLog log = BackgroundLog.install(scheduler)) {
       stop.beforeHalt(() -> logAbandonedWrite(log));
-      new Daemon(scheduler, stop, planner, settings, timing, log).run(settings, work);
+      new Daemon(scheduler, stop, planner, settings, invocation.timing(), log).run(settings, work);
       log.endWith(() -> LOG.log(Level.INFO, "stopped; files are kept"));
       return ExitStatus.DONE;
     } catch (InterruptedException e) {

@@ -65,6 +65,7 @@ final class SourceModule implements AgentModule {
         new RolloutCoordinator.Options(
             context.timing().sourceSoak(),
             Rollout.TIMEOUT,
+            context.timing().rolloutRound(),
             Factories.limits(settings),
             Factories.ownSigningKey(settings),
             settings.get(SettingsTable.WATCH_VERIFY).orElse(List.of()),

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.diagnostics.MachineProblems;
 import io.github.serfhandler.app.diagnostics.RejectedJoins;
 import io.github.serfhandler.app.diagnostics.SnapshotWarnings;

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.doctor.MissingPrograms;
 import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.handlers.Handlers;
@@ -46,13 +47,14 @@ public record Workload(
   }
 
   /** Returns the workload of {@code agent}, which also runs the handlers of these providers. */
-  public static Workload agent(Settings settings, List<HandlerProvider> providers) {
+  public static Workload agent(Settings settings, List<HandlerProvider> providers, Timing timing) {
     System.Logger log = Context.log(Handlers.class);
     Optional<SerfHandlerProxy> proxy =
         settings.value(SettingsTable.EVENTS)
             ? Optional.of(Handlers.load(settings, providers, /* isDaemon= */ true, log::log))
             : Optional.empty();
-    return new Workload(Mode.AGENT, FileSetting.specs(settings), proxy, ConfigSources.of(settings));
+    return new Workload(
+        Mode.AGENT, FileSetting.specs(settings), proxy, ConfigSources.of(settings, timing));
   }
 
   /** Returns the workload of {@code render}. */

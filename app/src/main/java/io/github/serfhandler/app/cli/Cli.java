@@ -56,6 +56,8 @@ public final class Cli {
   /** The arguments of the current run. */
   private String[] typed = {};
 
+  private Timing timing = Timing.DEFAULT;
+
   /**
    * Creates a dispatcher for a table of commands.
    *
@@ -72,6 +74,12 @@ public final class Cli {
     this.out = out;
     this.err = err;
     this.defaultFile = defaultFile;
+  }
+
+  /** Replaces the default timing of the commands, so that a test waits less. */
+  public Cli withTiming(Timing other) {
+    timing = other;
+    return this;
   }
 
   /** Runs the command that the arguments name, and returns its exit status. */
@@ -182,7 +190,7 @@ public final class Cli {
         key = "the current key comes from " + settings.origin(SettingsTable.RPC_AUTH);
       }
       traces = settings.value(SettingsTable.LOG_LEVEL) == System.Logger.Level.DEBUG;
-      Invocation call = new Invocation(settings, arguments, out, err);
+      Invocation call = new Invocation(settings, arguments, timing, out, err);
       if (command.wrongSettings() == WrongSettings.WARN) {
         settings.problems().forEach(call::warn);
       }

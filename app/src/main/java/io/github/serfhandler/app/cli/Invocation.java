@@ -17,12 +17,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a command: its settings, options, arguments, output streams and configuration store.
- * Thread-safe.
+ * One run of a command: its settings, options, arguments, timing, output streams and configuration
+ * store. Thread-safe.
  */
 public final class Invocation {
   private final Settings settings;
   private final Arguments arguments;
+  private final Timing timing;
   private final PrintStream out;
   private final PrintStream err;
   private final Set<String> warned = Collections.synchronizedSet(new HashSet<>());
@@ -31,19 +32,22 @@ public final class Invocation {
   @GuardedBy("this")
   private @Nullable ConfigStore configStore;
 
-  Invocation(Settings settings, Arguments arguments, PrintStream out, PrintStream err) {
-    this(settings, arguments, out, err, new AtomicReference<>());
+  Invocation(
+      Settings settings, Arguments arguments, Timing timing, PrintStream out, PrintStream err) {
+    this(settings, arguments, timing, out, err, new AtomicReference<>());
   }
 
   private Invocation(
       Settings settings,
       Arguments arguments,
+      Timing timing,
       PrintStream out,
       PrintStream err,
       AtomicReference<@Nullable StopSignal> stopSignal) {
     this.stopSignal = stopSignal;
     this.settings = settings;
     this.arguments = arguments;
+    this.timing = timing;
     this.out = out;
     this.err = err;
   }
@@ -52,9 +56,13 @@ public final class Invocation {
     return settings;
   }
 
+  public Timing timing() {
+    return timing;
+  }
+
   /** Returns this run with other settings, for a command that loads those of the service. */
   public Invocation with(Settings other) {
-    return new Invocation(other, arguments, out, err, stopSignal);
+    return new Invocation(other, arguments, timing, out, err, stopSignal);
   }
 
   /**

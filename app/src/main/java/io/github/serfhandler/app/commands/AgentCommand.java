@@ -1,7 +1,6 @@
 package io.github.serfhandler.app.commands;
 
 import io.github.serfhandler.app.agent.Daemon;
-import io.github.serfhandler.app.agent.Timing;
 import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
@@ -90,7 +89,8 @@ final class AgentCommand {
     }
     if (invocation.value(CHECK)) {
       Workload work =
-          Workload.checked(now -> Workload.agent(now, providers), invocation.settings());
+          Workload.checked(
+              now -> Workload.agent(now, providers, invocation.timing()), invocation.settings());
       work.close();
       SettingsCheck.requireServicesFit(invocation.settings());
       // Called from ExecReload, so this process runs as the service's user.
@@ -143,9 +143,8 @@ final class AgentCommand {
         Daemon.run(
             invocation,
             settings,
-            Timing.DEFAULT,
             stop,
-            now -> Workload.agent(now, providers),
+            now -> Workload.agent(now, providers, invocation.timing()),
             work -> Welcome.text(settings, cluster, false));
     if (cluster != null && !cluster.first().isAlive()) {
       throw new FailedException(

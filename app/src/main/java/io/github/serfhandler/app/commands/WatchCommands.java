@@ -26,7 +26,10 @@ final class WatchCommands {
   private WatchCommands() {}
 
   private static Command command(
-      String name, String summary, BiFunction<Settings, String, ConfigSource> opener, String own) {
+      String name,
+      String summary,
+      BiFunction<Settings, Invocation, ConfigSource> opener,
+      String own) {
     return new Command(name, summary, invocation -> run(invocation, name, opener))
         .settings(
             "rpc "
@@ -40,7 +43,7 @@ final class WatchCommands {
     return command(
         "watch etcd",
         "watches etcd and publishes changed keys",
-        (settings, argument) -> ConfigSources.etcd(settings),
+        (settings, invocation) -> ConfigSources.etcd(settings),
         "etcd.endpoints watch.keys watch.values etcd.user etcd.password"
             + " etcd.password_file etcd.ca_file etcd.cert_file etcd.key_file watch.deletes watch.rolling");
   }
@@ -54,30 +57,29 @@ final class WatchCommands {
         .arguments("DIR");
   }
 
-  private static ConfigSource directory(Settings settings, String argument) {
-    Path root = ValueTypes.path("DIR").parse(argument);
+  private static ConfigSource directory(Settings settings, Invocation invocation) {
+    Path root = ValueTypes.path("DIR").parse(invocation.arguments().get(0));
     SettingsReview.requireNoFileLoss(settings, List.of(), Optional.of(root));
-    return new DirectorySource(root);
+    return new DirectorySource(root, invocation.timing().fileSettleTime());
   }
 
   static Command store() {
     return command(
             "watch store",
             "watches a custom source and publishes changed keys",
-            ConfigSources::custom,
+            (settings, invocation) -> ConfigSources.custom(settings, invocation.arguments().get(0)),
             "handlers.jars watch.options watch.keys watch.values watch.deletes watch.rolling")
         .arguments("NAME");
   }
 
   private static int run(
-      Invocation invocation, String name, BiFunction<Settings, String, ConfigSource> opener)
+      Invocation invocation, String name, BiFunction<Settings, Invocation, ConfigSource> opener)
       throws IOException, InterruptedException {
     String agent = invocation.settings().text(SettingsTable.RPC_ADDR);
     String shortName = name.substring(name.indexOf(' ') + 1);
-    String argument = invocation.argument(0).orElse("");
     return Daemon.run(
         invocation,
-        settings -> Workload.watch(shortName, opener.apply(settings, argument)),
+        settings -> Workload.watch(shortName, opener.apply(settings, invocation)),
         work -> {
           String store = SafeText.escape(work.sources().values().iterator().next().name());
           return "Syncing the cluster of the Serf agent at %s from %s\nStop with ctrl-c.\n"

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.diagnostics.SetupAdvice;
@@ -98,7 +99,7 @@ public final class Doctor {
     run(
         "watch",
         () ->
-            ConfigSources.of(settings)
+            ConfigSources.of(settings, Timing.DEFAULT)
                 .values()
                 .forEach(source -> SourceCheck.run(source, catalog.products(), found)));
     run("directory", () -> FileChecks.directory(confDir, found));

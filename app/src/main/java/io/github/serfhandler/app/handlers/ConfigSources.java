@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.handlers;
 
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -30,14 +31,14 @@ public final class ConfigSources {
   private ConfigSources() {}
 
   /** Returns the configured sources, by short name. */
-  public static Map<String, ConfigSource> of(Settings settings) {
+  public static Map<String, ConfigSource> of(Settings settings, Timing timing) {
     Map<String, ConfigSource> stores = new LinkedHashMap<>();
     if (settings.get(SettingsTable.ETCD_ENDPOINTS).isPresent()) {
       stores.put("etcd", etcd(settings));
     }
     settings
         .get(SettingsTable.WATCH_DIR)
-        .ifPresent(root -> stores.put("dir", new DirectorySource(root)));
+        .ifPresent(root -> stores.put("dir", new DirectorySource(root, timing.fileSettleTime())));
     settings
         .get(SettingsTable.WATCH_STORE)
         .ifPresent(name -> stores.put("store", custom(settings, name)));

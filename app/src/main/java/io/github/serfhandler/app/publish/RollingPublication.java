@@ -115,6 +115,7 @@ public final class RollingPublication {
         new RolloutCoordinator.Options(
             invocation.value(SOAK),
             timeout,
+            invocation.timing().rolloutRound(),
             Factories.limits(invocation.settings()),
             cluster.signer(answers),
             invocation

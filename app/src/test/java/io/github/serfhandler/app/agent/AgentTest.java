@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.agent.Workload.Mode;
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
@@ -158,7 +159,7 @@ class AgentTest {
 
   private static Agent start(Settings settings, AgentConnection connection, DaemonState state)
       throws Exception {
-    Workload workload = Workload.agent(settings, List.of());
+    Workload workload = Workload.agent(settings, List.of(), Timing.DEFAULT);
     return new Agent(
         settings, workload, connection, state, Timing.DEFAULT, registry -> {}, () -> {});
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.agent.ShortTimingAgent;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -54,11 +54,7 @@ class RolloutIT {
     Run keygen = Run.of("config", "keygen", "ops", "--out=" + signingKey);
     cluster =
         new ConfigCluster(
-            SERF,
-            PROGRAMS,
-            temp,
-            ShortTimingAgent::substitute,
-            "--trusted=" + keygen.out().strip());
+            SERF, PROGRAMS, temp, ShortTiming::substitute, "--trusted=" + keygen.out().strip());
     nodes = cluster.start("a", "b", "c");
   }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.agent.ShortTimingAgent;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -54,7 +54,7 @@ class WatchRollingIT {
   private List<SerfNode> nodes = List.of();
 
   /** Selects the timing of the daemons that the test starts. */
-  private Consumer<ProcessBuilder> timing = ShortTimingAgent::substitute;
+  private Consumer<ProcessBuilder> timing = ShortTiming::substitute;
 
   @BeforeEach
   void start() {

@@ -34,7 +34,8 @@ import java.util.function.Supplier;
  * kept is reported at once, because waiting cannot help.
  */
 public final class MissingRecords implements SnapshotListener {
-  private static final Duration GRACE_PERIOD = Duration.ofSeconds(30);
+  /** How long a record may be missing by default before that is reported. */
+  public static final Duration GRACE_PERIOD = Duration.ofSeconds(30);
 
   /** Tags of this size may have had no room for another service. */
   private static final int NEARLY_FULL_BYTES = Node.MAX_TAG_BYTES * 3 / 4;
@@ -75,6 +76,7 @@ public final class MissingRecords implements SnapshotListener {
 
   private final NodeRecords records;
   private final Supplier<Cause> likelyCause;
+  private final Duration grace;
   private final LongSupplier nanoTime;
   private final System.Logger log;
   private final Trigger gaps = new Trigger();
@@ -93,11 +95,17 @@ public final class MissingRecords implements SnapshotListener {
    * Creates a tracker that has seen no members.
    *
    * @param likelyCause returns the cause for records that have never arrived
+   * @param grace how long a record may be missing before that is reported
    */
   public MissingRecords(
-      NodeRecords records, Supplier<Cause> likelyCause, LongSupplier nanoTime, System.Logger log) {
+      NodeRecords records,
+      Supplier<Cause> likelyCause,
+      Duration grace,
+      LongSupplier nanoTime,
+      System.Logger log) {
     this.records = records;
     this.likelyCause = likelyCause;
+    this.grace = grace;
     this.nanoTime = nanoTime;
     this.log = log;
   }
@@ -145,7 +153,7 @@ public final class MissingRecords implements SnapshotListener {
         continue;
       }
       Optional<Cause> refusal = records.refusal(node.name());
-      if (refusal.isPresent() || now - since >= GRACE_PERIOD.toNanos()) {
+      if (refusal.isPresent() || now - since >= grace.toNanos()) {
         Cause cause = refusal.orElseGet(likelyCause);
         overdue.computeIfAbsent(cause, unused -> new ArrayList<>()).add(node);
       }

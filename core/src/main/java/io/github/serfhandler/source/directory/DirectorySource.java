@@ -43,10 +43,10 @@ import java.util.stream.Stream;
  */
 public final class DirectorySource implements ConfigSource {
   /**
-   * How long a file must be unchanged before it is read. Some file systems store change times with
-   * a precision of 2 s.
+   * How long a file must be unchanged by default before it is read. Some file systems store change
+   * times with a precision of 2 s.
    */
-  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  public static final Duration SETTLE_TIME = Duration.ofSeconds(2);
 
   private static final long MISSING = TimeUnit.SECONDS.toNanos(8);
 
@@ -61,6 +61,7 @@ public final class DirectorySource implements ConfigSource {
   private static final int FILES_PER_ROUND = 200;
 
   private final Path root;
+  private final long settleNanos;
   private final int maxKeys;
   private final LongSupplier nanoTime;
   private final FolderNames folders;
@@ -128,11 +129,17 @@ public final class DirectorySource implements ConfigSource {
 
   /** Returns a source for the tree below this directory. */
   public DirectorySource(Path root) {
-    this(root, KeyLimit.inMemory(), System::nanoTime);
+    this(root, SETTLE_TIME);
   }
 
-  DirectorySource(Path root, int maxKeys, LongSupplier nanoTime) {
+  /** Returns a source that reads a file once it has been unchanged for this time. */
+  public DirectorySource(Path root, Duration settleTime) {
+    this(root, settleTime, KeyLimit.inMemory(), System::nanoTime);
+  }
+
+  DirectorySource(Path root, Duration settleTime, int maxKeys, LongSupplier nanoTime) {
     this.root = root;
+    this.settleNanos = settleTime.toNanos();
     this.maxKeys = maxKeys;
     this.nanoTime = nanoTime;
     this.folders = new FolderNames(nanoTime);
@@ -190,7 +197,7 @@ public final class DirectorySource implements ConfigSource {
       if (!file.reported && (isNewCommit || checkout.isIncomplete(item.fingerprint()))) {
         file.since = now;
       }
-      if (!file.reported && now - file.since >= SETTLE_NANOS) {
+      if (!file.reported && now - file.since >= settleNanos) {
         quiet.add(file);
       } else {
         isWaiting |= !file.reported;
@@ -345,7 +352,7 @@ public final class DirectorySource implements ConfigSource {
   private long age(Item item) {
     return listed
         ? 0
-        : Math.min(SETTLE_NANOS, Math.max(0, currentNanos() - item.fingerprint().timeNanos()));
+        : Math.min(settleNanos, Math.max(0, currentNanos() - item.fingerprint().timeNanos()));
   }
 
   /** Returns the wall-clock time in nanoseconds, for comparison with file timestamps. */

@@ -34,7 +34,7 @@ class MissingRecordsTest {
   private final RecordingLog log = new RecordingLog();
   private final NodeRecords records = new NodeRecords(() -> now, MEMORY);
   private final MissingRecords missing =
-      new MissingRecords(records, () -> likelyCause, () -> now, log);
+      new MissingRecords(records, () -> likelyCause, MissingRecords.GRACE_PERIOD, () -> now, log);
 
   private static NodeRecord record(String node, int bytes) {
     SortedMap<String, String> services = new TreeMap<>();

@@ -95,7 +95,7 @@ class DirectorySourceTest {
   }
 
   private DirectorySource source(int maxKeys) {
-    return new DirectorySource(root, maxKeys, () -> nanos);
+    return new DirectorySource(root, DirectorySource.SETTLE_TIME, maxKeys, () -> nanos);
   }
 
   /** Lists the tree at this time and returns the reported entries without unchanged keys. */

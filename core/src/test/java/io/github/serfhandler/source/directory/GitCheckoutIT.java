@@ -90,7 +90,12 @@ class GitCheckoutIT {
   }
 
   private void follow(Path directory) {
-    source = new DirectorySource(directory, 100, () -> Duration.ofSeconds(seconds).toNanos());
+    source =
+        new DirectorySource(
+            directory,
+            DirectorySource.SETTLE_TIME,
+            100,
+            () -> Duration.ofSeconds(seconds).toNanos());
   }
 
   private void listFor(int duration) throws Exception {

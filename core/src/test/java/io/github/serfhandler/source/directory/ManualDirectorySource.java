@@ -8,6 +8,6 @@ public final class ManualDirectorySource {
   private ManualDirectorySource() {}
 
   public static DirectorySource of(Path root, LongSupplier nanoTime) {
-    return new DirectorySource(root, 100, nanoTime);
+    return new DirectorySource(root, DirectorySource.SETTLE_TIME, 100, nanoTime);
   }
 }

@@ -238,6 +238,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
           new RolloutCoordinator.Options(
               Rollout.SOAK,
               Rollout.TIMEOUT,
+              Rollout.ROUND,
               Publisher.Limits.DEFAULT,
               Optional.empty(),
               List.of(),

@@ -122,6 +122,7 @@ final class WatchingNode implements AutoCloseable {
                     new RolloutCoordinator.Options(
                         Rollout.SOAK,
                         Rollout.TIMEOUT,
+                        Rollout.ROUND,
                         Publisher.Limits.DEFAULT,
                         key,
                         List.of(),

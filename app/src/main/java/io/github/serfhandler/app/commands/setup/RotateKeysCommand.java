@@ -14,14 +14,10 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.membership.KeyRotation;
 import io.github.serfhandler.membership.KeyringState;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 
 /** {@code rotate-keys}: replaces the gossip key and all that is derived from it. Stateless. */
 public final class RotateKeysCommand {
-  /** Also long enough for each daemon to flush the new key to disk before the old one goes. */
-  private static final Duration OVERLAP = Duration.ofSeconds(3);
-
   private RotateKeysCommand() {}
 
   public static Command command() {
@@ -50,7 +46,7 @@ public final class RotateKeysCommand {
                 KeyringState unused = KeyringState.read(keyring, fingerprint);
                 check.verify(stage, fingerprint);
               },
-              OVERLAP,
+              invocation.timing().keyOverlap(),
               wait,
               invocation::progress)
           .run();

@@ -2,9 +2,11 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.CommandTable;
+import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.commands.Commands;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -22,8 +24,34 @@ public record Run(int status, String out, String err) {
     return of(new Commands(), args);
   }
 
+  /** Runs a command that the test has created. The arguments start with its name. */
+  public static Run of(Command command, String... args) {
+    CommandTable table =
+        new CommandTable() {
+          @Override
+          public List<String> names() {
+            return List.of(command.name());
+          }
+
+          @Override
+          public Optional<Command> find(String name) {
+            return Optional.of(command);
+          }
+
+          @Override
+          public Optional<String> group(String name) {
+            return new Commands().group(name);
+          }
+        };
+    return of(table, args);
+  }
+
   /** Runs a command of the given table. */
   public static Run of(CommandTable table, String... args) {
+    return of(table, Timing.DEFAULT, args);
+  }
+
+  private static Run of(CommandTable table, Timing timing, String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Cli cli =
@@ -33,27 +61,21 @@ public record Run(int status, String out, String err) {
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8),
             Path.of("/dev/null"));
-    int status = cli.run(args);
+    int status = cli.withTiming(timing).run(args);
     return new Run(
         status, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }
 
+  /** Runs a command with an empty environment and {@link ShortTiming}. */
+  public static Run withShortTiming(String... args) {
+    return of(new Commands(), ShortTiming.TIMING, args);
+  }
+
   /** Runs a part of a command, with the options for Serf and the configuration directory. */
   public static Run action(Command.Work work, String... options) {
-    Command check = new Command("check", "", work).settings("rpc conf_dir");
-    CommandTable table =
-        new CommandTable() {
-          @Override
-          public List<String> names() {
-            return List.of("check");
-          }
-
-          @Override
-          public Optional<Command> find(String name) {
-            return Optional.of(check);
-          }
-        };
-    return of(table, Stream.concat(Stream.of("check"), Stream.of(options)).toArray(String[]::new));
+    return of(
+        new Command("check", "", work).settings("rpc conf_dir"),
+        Stream.concat(Stream.of("check"), Stream.of(options)).toArray(String[]::new));
   }
 
   /** Asserts that the command succeeded and printed nothing to standard error. */
