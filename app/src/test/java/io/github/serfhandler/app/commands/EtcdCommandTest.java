@@ -423,6 +423,14 @@ class EtcdCommandTest {
   }
 
   @Test
+  void reportsAChangeForAStoppedDaemonAsIgnored() {
+    try (FakeProductNodes cluster = new FakeProductNodes().onlyAStoppedDaemon()) {
+      Run run = run(v2("set", "/shop/db", "12", OK), cluster.option());
+      run.assertIgnored("start serf-handler on node2");
+    }
+  }
+
+  @Test
   @Tag("slow")
   void retriesOnlyTemporaryErrors() {
     // Long enough for a second attempt on a slow machine.

@@ -32,7 +32,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that each entry point of a write reports success only if some node has stored it. */
+/**
+ * Tests that each entry point of a write reports success only if some node has stored it.
+ *
+ * <p>A command waits for a silent node until Serf's queries time out, so the silent nodes form a
+ * cluster of their own. {@code UnstoredWritesTest} checks the other forms of the commands, with
+ * silent nodes whose queries end at once.
+ */
 @Timeout(600)
 class StoredWritesIT {
   private static final String TOKEN = "0123456789abcdef0123456789abcdef";
@@ -49,14 +55,21 @@ class StoredWritesIT {
     Files.writeString(source.resolve("db.json"), "{}");
     Files.writeString(temp.resolve("value.json"), "{\"a\": 1}");
     Files.writeString(temp.resolve("token"), TOKEN);
+    // The queries of this profile wait long enough for a busy machine.
     List<SerfNode> nodes =
         serf.startJoined(
             List.of(
-                node("a", "shop"),
-                node("b", "rejecting:unwritable"),
+                node("a", "shop").withProfile("wan"),
+                node("b", "rejecting:unwritable").withProfile("wan")));
+    List<SerfNode> silent =
+        serf.startJoined(
+            List.of(
                 node("c", "stopped").withTag("config_peer", "7947"),
                 node("d", "mute").withEventHandler("user:config_updated=" + event("d", "mute"))));
-    Files.writeString(temp.resolve("rpc"), nodes.get(3).rpcAddr());
+    Files.writeString(temp.resolve("rpc"), silent.get(1).rpcAddr());
+    for (SerfNode node : silent) {
+      Path unused = configure(node, "");
+    }
     Files.createDirectories(temp.resolve("b"));
     Files.writeString(temp.resolve("b/unwritable"), "a file instead of the directory");
     start(
@@ -70,7 +83,7 @@ class StoredWritesIT {
   }
 
   private static SerfOptions node(String name, String products) {
-    return SerfOptions.named(name).withProfile("local").withTag("products", products);
+    return SerfOptions.named(name).withTag("products", products);
   }
 
   private static String event(String node, String product) {
@@ -80,23 +93,30 @@ class StoredWritesIT {
             Collectors.joining("' '", "'", "' --rpc-addr=$(cat '" + temp.resolve("rpc") + "')"));
   }
 
-  private static void start(SerfNode node, String settings) throws IOException {
-    Path file = temp.resolve(node.name() + ".yml");
-    Files.writeString(
-        file,
+  private static Path configure(SerfNode node, String settings) throws IOException {
+    return Files.writeString(
+        temp.resolve(node.name() + ".yml"),
         "rpc.addr: %s\nconf_dir: %s\n%s\n"
             .formatted(node.rpcAddr(), temp.resolve(node.name()), settings));
+  }
+
+  private static void start(SerfNode node, String settings) throws IOException {
+    Path file = configure(node, settings);
     programs.start("agent", "--log-level=debug", "--config=" + file).awaitEvents(node);
   }
 
   private static Run run(String command, String product) throws IOException {
+    return run("a", command, product);
+  }
+
+  private static Run run(String node, String command, String product) throws IOException {
     Path export =
         Files.writeString(
             temp.resolve("export.json"),
             "[{\"product\":\"%s\",\"key\":\"imported\",\"version\":3,\"content\":{}}]"
                 .formatted(product));
     String[] args =
-        (command + " --config=" + temp.resolve("a.yml"))
+        (command + " --config=" + temp.resolve(node + ".yml"))
             .replace("PRODUCT", product)
             .replace("FILE", temp.resolve("value.json").toString())
             .replace("EXPORT", export.toString())
@@ -127,31 +147,23 @@ class StoredWritesIT {
       delimiter = '|',
       textBlock =
           """
-          config publish PRODUCT db FILE                 | shpo       | did you mean shop
-          config publish PRODUCT db FILE --wait          | shpo       | did you mean shop
-          config publish PRODUCT db FILE --rolling       | shpo       | did you mean shop
-          config publish PRODUCT db FILE --version=7     | shpo       | did you mean shop
-          config publish PRODUCT db FILE --dry-run       | shpo       | did you mean shop
-          config publish PRODUCT db FILE --json          | shpo       | did you mean shop
-          config set PRODUCT db a=1                      | shpo       | did you mean shop
-          config set PRODUCT db --remove=a               | shpo       | did you mean shop
-          config edit PRODUCT db                         | shpo       | did you mean shop
-          config delete PRODUCT db                       | shpo       | did you mean shop
-          config delete PRODUCT db --version=7           | shpo       | did you mean shop
-          config rollback PRODUCT db                     | shpo       | did you mean shop
-          config import EXPORT                           | shpo       | did you mean shop
-          etcd                                           | shpo       | did you mean shop
-          config set PRODUCT db a=1                      | unrelated  | no responding node stores
-          config publish PRODUCT db FILE --version=7     | stopped    | start serf-handler on c
-          etcd                                           | stopped    | start serf-handler on c
-          config publish PRODUCT db FILE                 | rejecting  | no node has stored it; b:
-          config import EXPORT --wait                    | rejecting  | was not imported
-          etcd                                           | rejecting  | no node has stored it; b:
-          config publish PRODUCT db FILE --version=7     | unwritable | no node has stored it; b:
+          a | config publish PRODUCT db FILE             | shpo       | did you mean shop
+          a | config publish PRODUCT db FILE --rolling   | shpo       | did you mean shop
+          a | config set PRODUCT db a=1                  | shpo       | did you mean shop
+          a | config edit PRODUCT db                     | shpo       | did you mean shop
+          a | config delete PRODUCT db                   | shpo       | did you mean shop
+          a | config rollback PRODUCT db                 | shpo       | did you mean shop
+          a | config import EXPORT                       | shpo       | did you mean shop
+          a | etcd                                       | shpo       | did you mean shop
+          d | config publish PRODUCT db FILE --version=7 | stopped    | start serf-handler on c
+          a | config publish PRODUCT db FILE             | rejecting  | no node has stored it; b:
+          a | config import EXPORT --wait                | rejecting  | was not imported
+          a | etcd                                       | rejecting  | no node has stored it; b:
+          a | config publish PRODUCT db FILE --version=7 | unwritable | no node has stored it; b:
           """)
-  void aWriteThatNoNodeStoresFails(String command, String product, String reason)
+  void aWriteThatNoNodeStoresFails(String node, String command, String product, String reason)
       throws IOException {
-    Run run = run(command, product);
+    Run run = run(node, command, product);
     assertThat(run.err()).as(run.toString()).contains(reason);
     assertThat(run.out()).doesNotContain("publish", "deleted", "propagated");
     // Another exit status would stop etcdctl.
@@ -173,7 +185,7 @@ class StoredWritesIT {
 
   @Test
   void aNodeThatCannotRespondStillGetsItsValue() throws IOException {
-    Run run = run("config publish PRODUCT db FILE --version=7", "mute");
+    Run run = run("c", "config publish PRODUCT db FILE --version=7", "mute");
     assertThat(run.status()).as(run.toString()).isZero();
     assertThat(run.out()).startsWith("sent mute/db version 7");
     assertThat(run.err()).contains("no response from d");
@@ -183,7 +195,7 @@ class StoredWritesIT {
   @Test
   void theKeyValueApiRefusesAProductThatItsNodeDoesNotStore() throws Exception {
     HttpRequest put =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + API + "/v1/kv/stopped/db"))
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + API + "/v1/kv/rejecting/db"))
             .header("X-Consul-Token", TOKEN)
             .PUT(HttpRequest.BodyPublishers.ofString("{}"))
             .build();

@@ -111,6 +111,14 @@ public final class FakeProductNodes implements AutoCloseable {
     return this;
   }
 
+  /** Replaces the nodes with the local one, and {@code node2} of shop, whose daemon is stopped. */
+  public FakeProductNodes onlyAStoppedDaemon() {
+    agent.members(
+        FakeMember.named("node1"),
+        FakeMember.named("node2").withTag("products", "shop").withTag("config_peer", "7947"));
+    return this;
+  }
+
   /** Makes the local node advertise a peer port. */
   public FakeProductNodes servingPeers() {
     members(NODE1.withTag("config_peer", "7947"));
