@@ -38,6 +38,7 @@ public final class ConfigCluster {
   private final Consumer<ProcessBuilder> changes;
   private final List<String> options;
   private final Map<String, PackagedProgram> running = new TreeMap<>();
+  private String profile = "local";
 
   /**
    * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
@@ -61,13 +62,21 @@ public final class ConfigCluster {
     this.options = List.of(options);
   }
 
+  /** Selects Serf's {@code lan} profile, which four or more nodes need; see {@link SerfOptions}. */
+  public ConfigCluster withLanProfile() {
+    profile = "lan";
+    return this;
+  }
+
+  /** Returns the options of a Serf agent with the profile of this cluster. */
+  SerfOptions node(String name) {
+    return SerfOptions.named(name).withProfile(profile);
+  }
+
   /** Starts and joins the Serf agents, and starts their daemons. */
   public List<SerfNode> start(String... names) {
     List<SerfNode> nodes =
-        serf.startJoined(
-            Stream.of(names)
-                .map(n -> SerfOptions.named(n).withProfile("local").withTag("products", "p"))
-                .toList());
+        serf.startJoined(Stream.of(names).map(n -> node(n).withTag("products", "p")).toList());
     for (SerfNode node : nodes) {
       handle(node);
     }

@@ -45,7 +45,8 @@ class ConfigConvergenceIT {
 
   @Test
   void allNodesGetABurstEvenIfKilledMeanwhile() {
-    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config-sync-max=5s");
+    ConfigCluster cluster =
+        new ConfigCluster(serf, programs, temp, "--config-sync-max=5s").withLanProfile();
     List<SerfNode> nodes = cluster.start("a", "b", "c", "d");
     Map<String, String> files = new TreeMap<>();
     Update[] first = burst("key", 1);
@@ -83,7 +84,7 @@ class ConfigConvergenceIT {
 
   @Test
   void allNodesAreInSyncAfterAPartition() {
-    ConfigCluster cluster = new ConfigCluster(serf, programs, temp);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp).withLanProfile();
     List<SerfNode> left = cluster.start("a", "b");
     List<SerfNode> right = cluster.start("c", "d");
     ConfigCluster.publish(

@@ -67,8 +67,11 @@ class FollowIT {
   void removeAddedNodes() {
     for (SerfNode node : added) {
       if (node.isRunning()) {
-        leave(node);
+        node.leave();
+      } else if ("failed".equals(nodes.get(0).members().get(node.name()))) {
+        String unused = nodes.get(0).cli(List.of("force-leave", node.name()));
       }
+      awaitDeparture(node);
     }
     awaitPermanentNodes(shared);
   }
@@ -81,15 +84,14 @@ class FollowIT {
   }
 
   /**
-   * Makes a node leave, and waits until no member lists it as alive. Gossip can miss a member,
-   * which then never lists a short-lived node as left.
+   * Waits until no member lists a node as alive or failed. Gossip can miss a member, which then
+   * never lists a short-lived node as left.
    */
-  private static void leave(SerfNode node) {
-    node.leave();
+  private static void awaitDeparture(SerfNode node) {
     for (SerfNode permanent : nodes) {
       Waiting.until(
           "the departure",
-          () -> assertThat(permanent.members()).doesNotContainEntry(node.name(), "alive"));
+          () -> assertThat(permanent.members().get(node.name())).isNotIn("alive", "failed"));
     }
   }
 
@@ -105,7 +107,10 @@ class FollowIT {
   }
 
   private static SerfOptions node(String name) {
-    return SerfOptions.named(name).withTag("products", "p").withTag("svc", "p/web:80");
+    return SerfOptions.named(name)
+        .withProfile("lan")
+        .withTag("products", "p")
+        .withTag("svc", "p/web:80");
   }
 
   private PackagedProgram follow(SerfNode node, ConfDir conf, String... more) {
@@ -228,7 +233,7 @@ class FollowIT {
   void skipsOnlyInstancesWithHostileTags() {
     SerfNode hostile =
         join(
-            SerfOptions.named("node12")
+            node("node12")
                 .withTag("products", "p:../../etc:a*b:" + "x".repeat(64))
                 .withTag("role", "\u001b[2J\"; rm -rf / #\n")
                 .withTag("svc", "p/good:81,p/web:0,p/web:65536,p/../web:1,p/,/:/,p/web:80x"));
@@ -243,7 +248,7 @@ class FollowIT {
     itsOwn.awaitNodes("p", "good", "node12");
     Waiting.until("its files", () -> assertThat(itsOwn.texts()).isEqualTo(shared.texts()));
 
-    leave(hostile);
+    hostile.leave();
     shared.awaitNodes("p", "good");
   }
 

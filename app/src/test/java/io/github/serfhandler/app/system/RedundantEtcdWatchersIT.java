@@ -46,7 +46,7 @@ class RedundantEtcdWatchersIT {
 
   @BeforeAll
   static void startCluster() {
-    shared = new StoreCluster(serf, daemons, sharedTemp, "--config-sync-max=5s");
+    shared = new StoreCluster(serf, daemons, sharedTemp, "--config-sync-max=5s").withLanProfile();
     a = shared.start("a", "b").get(0);
     coordinators = List.of(shared.coordinator("w1"), shared.coordinator("w2"));
   }

@@ -10,7 +10,6 @@ import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
-import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +53,8 @@ class RolloutIT {
     Run keygen = Run.of("config", "keygen", "ops", "--out=" + signingKey);
     cluster =
         new ConfigCluster(
-            SERF, PROGRAMS, temp, ShortTiming::substitute, "--trusted=" + keygen.out().strip());
+                SERF, PROGRAMS, temp, ShortTiming::substitute, "--trusted=" + keygen.out().strip())
+            .withLanProfile();
     nodes = cluster.start("a", "b", "c");
   }
 
@@ -195,8 +195,7 @@ class RolloutIT {
   void nodesMayJoinLeaveAndReturn() throws Exception {
     SerfNode leaving = nodes.get(2);
     PackagedProgram rollout = startRollout("nodes", SHORT);
-    SerfNode late =
-        SERF.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
+    SerfNode late = SERF.start(cluster.node("late").withTag("products", "p"));
     late.join(nodes.get(0));
     PackagedProgram unused = cluster.handle(late);
     leaving.leave();
@@ -213,8 +212,8 @@ class RolloutIT {
     Path received = temp.resolve("received");
     SerfNode older =
         SERF.start(
-            SerfOptions.named("older")
-                .withProfile("local")
+            cluster
+                .node("older")
                 .withTag("products", "p")
                 .withEventHandler("user:config_updated,query:config_updated=cat >> " + received));
     older.join(nodes.get(0));

@@ -10,13 +10,13 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
-import io.github.serfhandler.testkit.SerfOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Nodes of the product {@code p} with {@code serf-handler agent}, and watchers on nodes without
@@ -68,6 +68,12 @@ public final class StoreCluster {
     return new StoreCluster(this, programs, folder, "t" + views + "-");
   }
 
+  /** See {@link ConfigCluster#withLanProfile}. */
+  public StoreCluster withLanProfile() {
+    ConfigCluster unused = cluster.withLanProfile();
+    return this;
+  }
+
   /** Returns the key that the configuration source must use for this name. */
   public String key(String name) {
     return keyPrefix + name;
@@ -81,7 +87,7 @@ public final class StoreCluster {
 
   /** Starts a node without a product, for a watcher. */
   public SerfNode coordinator(String name) {
-    SerfNode node = serf.start(SerfOptions.named(name).withProfile("local"));
+    SerfNode node = serf.start(cluster.node(name));
     if (!nodes.isEmpty()) {
       node.join(nodes.get(0));
     }
@@ -90,12 +96,17 @@ public final class StoreCluster {
 
   /** Starts {@code serf-handler watch ...} on a node. */
   public PackagedProgram watch(SerfNode node, String... args) {
+    return watch(program -> {}, node, args);
+  }
+
+  /** Starts {@code serf-handler watch ...} on a node, after changes to its command line. */
+  public PackagedProgram watch(Consumer<ProcessBuilder> changes, SerfNode node, String... args) {
     List<String> all = new ArrayList<>();
     all.add("watch");
     all.addAll(List.of(args));
     all.add("--rpc-addr=" + node.rpcAddr());
     all.add(new ConfDir(watcherRoot.resolve(node.name())).option());
-    return programs.start(all.toArray(new String[0]));
+    return programs.start(changes, all.toArray(new String[0]));
   }
 
   public ConfDir conf(SerfNode node) {

@@ -136,7 +136,8 @@ class ValuesArriveIT {
   void valuesArriveAsTheyWereWritten() throws IOException {
     Path secret = Files.writeString(temp.resolve("secret"), "a secret of this test\n");
     secretOption = "--peer-secret-file=" + secret;
-    StoreCluster cluster = new StoreCluster(serf, programs, temp, PEERS, secretOption);
+    StoreCluster cluster =
+        new StoreCluster(serf, programs, temp, PEERS, secretOption).withLanProfile();
     SerfNode node = cluster.start("a", "b").get(0);
     Path tree = Files.createDirectories(temp.resolve("tree/p"));
     Files.writeString(tree.resolve("json.json"), value("json", 2000));
