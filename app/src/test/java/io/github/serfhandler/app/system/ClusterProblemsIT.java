@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -26,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -84,9 +86,9 @@ class ClusterProblemsIT {
         uses: [shop/web]
         """
             .formatted(LOCAL_PORT));
-    localDaemon = programs.start(on(here, "agent", "--api-listen=127.0.0.1:" + API));
-    remoteDaemon = programs.start(on(remote, "agent"));
-    PackagedProgram unused = programs.start(on(spare, "agent"));
+    localDaemon = startDaemon(here, "--api-listen=127.0.0.1:" + API);
+    remoteDaemon = startDaemon(remote);
+    PackagedProgram unused = startDaemon(spare);
     awaitHealthyCluster();
   }
 
@@ -97,7 +99,7 @@ class ClusterProblemsIT {
       localInstance = listen(LOCAL_PORT);
     }
     if (!remoteDaemon.isRunning()) {
-      remoteDaemon = programs.start(on(remote, "agent"));
+      remoteDaemon = startDaemon(remote);
     }
     if (!spare.isRunning()) {
       spare.restart();
@@ -115,6 +117,11 @@ class ClusterProblemsIT {
   /** Nothing accepts the connections, so the backlog must hold those of all health checks. */
   private static ServerSocket listen(int port) throws IOException {
     return new ServerSocket(port, 4096);
+  }
+
+  private static PackagedProgram startDaemon(SerfNode node, String... options) {
+    String[] command = Stream.concat(Stream.of("agent"), Stream.of(options)).toArray(String[]::new);
+    return programs.start(ShortTiming::substitute, on(node, command));
   }
 
   /** Returns the arguments of a command on a node. */
@@ -248,7 +255,7 @@ class ClusterProblemsIT {
 
     // As after an upgrade, the daemon starts while the command is waiting.
     PackagedProgram waiting = programs.start(on(remote, "status", "--wait", "--timeout=5m"));
-    remoteDaemon = programs.start(on(remote, "agent"));
+    remoteDaemon = startDaemon(remote);
     awaitHealthyCluster();
     assertThat(waiting.status()).isZero();
     assertThat(waiting.errWithoutProgress()).isEmpty();
@@ -338,10 +345,13 @@ class ClusterProblemsIT {
 
   @Test
   void reportsAMemberWhoseRecordNeverArrives() {
-
+    // With this profile, the fourth node tells all others itself that it joins and leaves.
     SerfNode silent =
         serf.start(
-            SerfOptions.named("silent").withTag("svc", "shop/mail").withTag("record", "unknown"));
+            SerfOptions.named("silent")
+                .withProfile("lan")
+                .withTag("svc", "shop/mail")
+                .withTag("record", "unknown"));
     try {
       silent.join(here);
       Waiting.until(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.catalog.Catalog;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -270,11 +272,12 @@ class ConfigCommandsIT {
   @Test
   void runRollsBackAValueWithWhichTheProgramExits() throws IOException {
     PackagedProgram run = supervise("fatal", lateNode());
-    assertThat(rollOut("fatal", "port=13").toString())
+    // The default timing leaves a busy machine more time to run the program that fails.
+    assertThat(rollOut(program -> {}, "fatal", "port=13").toString())
         .contains("sh exited with status 3", "was not published");
     awaitOut(run, "1 j\u00fcrgen\n1 j\u00fcrgen\n");
 
-    assertThat(rollOut("fatal", "port=2").status()).isZero();
+    assertThat(rollOut(ShortTiming::substitute, "fatal", "port=2").status()).isZero();
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
   }
 
@@ -282,7 +285,7 @@ class ConfigCommandsIT {
   void runWaitsForItsTimeSlotExceptDuringARollingUpdate() throws IOException {
     SerfNode late = lateNode();
     PackagedProgram run = supervise("spread", late);
-    assertThat(rollOut("spread", "port=2").status()).isZero();
+    assertThat(rollOut(ShortTiming::substitute, "spread", "port=2").status()).isZero();
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
 
     Waiting.until(
@@ -335,8 +338,9 @@ class ConfigCommandsIT {
   }
 
   /** Runs in its own process, because its signal handlers would replace those of the tests. */
-  private PackagedProgram rollOut(String key, String change) {
+  private PackagedProgram rollOut(Consumer<ProcessBuilder> timing, String key, String change) {
     return programs.run(
+        timing,
         "config",
         "set",
         "p/" + key,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.config.Update;
@@ -90,7 +91,9 @@ class ConfigPeersIT {
   @Test
   void aRollingUpdateStagesALargeValueOnAllNodes() throws IOException {
     publishLargeToAllNodes("rolled");
-    PackagedProgram rolled = programs.run(publishLarge("rolled", "y", "--rolling", "--soak=1s"));
+    PackagedProgram rolled =
+        programs.run(
+            ShortTiming::substitute, publishLarge("rolled", "y", "--rolling", "--soak=1s"));
     assertThat(rolled.out()).as(rolled.toString()).contains("stored on 3 of 3 nodes");
     for (SerfNode node : nodes) {
       assertThat(cluster.files(node).get("rolled")).as(node.name()).contains("yyy");
@@ -115,8 +118,9 @@ class ConfigPeersIT {
             assertThat(cluster.files(a).keySet())
                 .filteredOn(key -> key.startsWith("many-"))
                 .hasSize(bursts * keysPerBurst + 1));
+    // With this profile, the fourth node tells all others itself that it leaves.
     SerfNode late =
-        serf.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
+        serf.start(SerfOptions.named("late").withProfile("lan").withTag("products", "p"));
     late.join(nodes.toArray(SerfNode[]::new));
     PackagedProgram daemon = cluster.handle(late);
     try {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.commands.config.Run;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -58,6 +60,9 @@ class DashboardIT {
 
   private final int port = FreePort.find();
   private final List<CannedDashboard> canned = new ArrayList<>();
+
+  /** Selects the timing of the daemons that the test starts. */
+  private Consumer<ProcessBuilder> timing = ShortTiming::substitute;
 
   @BeforeAll
   static void start() {
@@ -93,6 +98,7 @@ class DashboardIT {
   private PackagedProgram startAgent(String rpcAddr, String... options) {
     return agents
         .start(
+            timing,
             IntStream.range(0, options.length + 5)
                 .mapToObj(
                     i ->
@@ -1002,6 +1008,7 @@ class DashboardIT {
 
   @Test
   void keepsTheLastStateWhileAComponentIsUnavailable() {
+    timing = program -> {}; // This test covers the default grace period for a restart.
     SerfNode node = serf.start(node("web1"));
     PackagedProgram agent = open(node.rpcAddr());
     browser.awaitText("All is well", "web1");

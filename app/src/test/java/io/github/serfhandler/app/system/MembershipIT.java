@@ -110,7 +110,7 @@ class MembershipIT {
 
   /** Accepts warnings, which a daemon causes if it responds late. */
   private void rotateKeys(SerfNode node) {
-    Run run = Run.of(on(node, "rotate-keys"));
+    Run run = Run.withShortTiming(on(node, "rotate-keys"));
     assertThat(run.status()).as(run.toString()).isZero();
   }
 
@@ -145,7 +145,9 @@ class MembershipIT {
       assertThat(client.installKey(Keyring.generate().keys().get(0)).complete()).isTrue();
     }
     Run.of(on(nodes.get(1), "invite")).assertFailed(1, "serf-handler rotate-keys");
-    rotateKeys(nodes.get(1));
+    // The default overlap of the keys also lets the daemons read the new key.
+    Run rotation = Run.of(on(nodes.get(1), "rotate-keys"));
+    assertThat(rotation.status()).as(rotation.toString()).isZero();
 
     Keyring rotated = Keyring.parse(Files.readString(keyringFile("web1")));
     assertThat(rotated.keys()).hasSize(1).doesNotContainAnyElementsOf(original.keys());
@@ -204,7 +206,11 @@ class MembershipIT {
     threads.shutdown();
     Waiting.until(
         "the dead members",
-        () -> assertThat(node.members().values()).filteredOn("failed"::equals).hasSize(count));
+        () ->
+            assertThat(node.members().entrySet())
+                .filteredOn(
+                    one -> one.getKey().startsWith("dead-") && one.getValue().equals("failed"))
+                .hasSize(count));
   }
 
   @Test
@@ -234,13 +240,15 @@ class MembershipIT {
   }
 
   @Test
-  void anIsolatedNodeRemovesNothingWithoutForce() throws IOException {
-    List<SerfNode> nodes = start("web1", "web2", "web3");
+  void anIsolatedNodeRemovesNothingWithoutForce() throws Exception {
+    List<SerfNode> nodes = start("web1", "web2");
     SerfNode web1 = nodes.get(0);
-    nodes.subList(1, 3).forEach(SerfNode::kill);
-    nodes.subList(1, 3).forEach(node -> web1.awaitStatus(node, "failed"));
+    // In a larger cluster, Serf would wait 18 s for another node to confirm a failure.
+    nodes.get(1).kill();
+    web1.awaitStatus(nodes.get(1), "failed");
+    addDeadMembers(web1, 1);
 
-    assertThat(Run.of(on(web1, "remove", "web2", "web3")).err()).contains("isolated", "--force");
+    assertThat(Run.of(on(web1, "remove", "web2", "dead-0")).err()).contains("isolated", "--force");
     assertThat(Run.of(on(web1, "remove", "--failed")).status()).isEqualTo(1);
     assertThat(web1.members()).hasSize(3);
 

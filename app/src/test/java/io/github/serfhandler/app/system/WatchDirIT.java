@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
@@ -68,7 +69,12 @@ class WatchDirIT {
   }
 
   private PackagedProgram watch() {
-    return cluster.watch(coordinator, "dir", temp.resolve("tree").toString(), "--deletes=on");
+    return cluster.watch(
+        ShortTiming::substitute,
+        coordinator,
+        "dir",
+        temp.resolve("tree").toString(),
+        "--deletes=on");
   }
 
   /** Starts a watcher, and waits until all nodes have version 1 of the only key. */
@@ -84,7 +90,8 @@ class WatchDirIT {
     write("db.json", "{\"n\":1}");
     write("limits.yml", "rate: 5\nhosts: [a, b]\n");
     Files.writeString(Files.createDirectories(temp.resolve("tree/pp")).resolve("db.json"), "{}");
-    PackagedProgram watcher = watch();
+    // This test covers the default timing.
+    PackagedProgram watcher = cluster.watch(coordinator, "dir", temp.resolve("tree").toString());
     cluster.awaitContents(
         Map.of("db", "{\"n\":1}", "limits", "{\"rate\":5,\"hosts\":[\"a\",\"b\"]}"));
     watcher.awaitErr("no node belongs to the product pp, so no node has its keys; check the name");
@@ -157,8 +164,9 @@ class WatchDirIT {
     assertThat(watcher.terminate()).isZero();
 
     write("db.json", "{\"n\":\"newer\"}");
-    PackagedProgram unused =
-        cluster.watch(cluster.coordinator("w2"), "dir", temp.resolve("tree").toString());
+    Path state = temp.resolve(coordinator.name());
+    Files.move(state, state.resolveSibling("lost"));
+    PackagedProgram unused = watch();
     cluster.awaitContents(Map.of("db", "{\"n\":\"newer\"}"));
     assertThat(cluster.version(a, "db")).isGreaterThan(4);
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.ShortTiming;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +41,9 @@ class RollingPublicationIT {
   private final FakeProductNodes cluster = new FakeProductNodes();
 
   private final Map<String, String> variables = new HashMap<>();
+
+  /** Selects the timing of the commands that the test starts. */
+  private Consumer<ProcessBuilder> timing = ShortTiming::substitute;
 
   @BeforeEach
   void publishFirst() {
@@ -72,11 +77,13 @@ class RollingPublicationIT {
     arguments.add(cluster.option());
     arguments.add("--conf-dir=" + folder);
     return programs.start(
-        child -> child.environment().putAll(variables), arguments.toArray(String[]::new));
+        timing.andThen(child -> child.environment().putAll(variables)),
+        arguments.toArray(String[]::new));
   }
 
   @Test
   void publishesAVersionThatIsHealthyOnAllNodes() throws IOException {
+    timing = program -> {}; // This test covers the default interval between queries.
     PackagedProgram program = publish("{\"port\": 1}", "--format=json");
     assertThat(program.status()).as(program.toString()).isZero();
     assertThat(program.out())
