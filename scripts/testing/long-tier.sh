@@ -7,18 +7,18 @@
 # The commit of the latest release, whose package the part "upgrade" builds.
 latest_release=6bba3d26
 
-# integration tests tagged "long", other than the faults: gossip, churn, the manual's output, earlier releases' data
+# integration tests tagged "long", other than the faults: large and slow cases, and the data of earlier releases
 part_integration() {
   step integration './test long integration' maven_tests "$libraries,app" verify -Dtest=NONE -Dintegration.tags=long \
     -Dit.test='*IT,!**/faults/*IT'
-  test_sources -l long '*IT' | grep -v /faults/ | step integration-completeness './test long integration' expect_results
+  test_sources -l 'Tag\("long' '*IT' | grep -v /faults/ | step integration-completeness './test long integration' expect_results
 }
 
 # all fault tests, with all repetitions
 part_faults() {
   add_options -Dfaults=full
   step faults './test long faults' maven_tests app verify -Dtest=NONE -Dit.test='**/faults/*IT,!SoakIT'
-  test_sources -l long 'faults/*IT' | grep -v /SoakIT | step faults-completeness './test long faults' expect_results
+  test_sources -l @Fault 'faults/*IT' | grep -v /SoakIT | step faults-completeness './test long faults' expect_results
 }
 
 # overlapping faults on 12 nodes, and whether the daemons grow

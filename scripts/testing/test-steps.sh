@@ -122,8 +122,8 @@ maven_tests() {
   return "$status"
 }
 
-# test_sources -l|-L TAGS NAME: lists the test sources with this name that have (-l) or lack (-L) one of the tags.
-test_sources() { find -- */src/test/java -path "*/$3.java" -exec grep -E "$1" "@(Arch)?Tag\(\"($2)\"\)" {} + || :; }
+# test_sources -l|-L REGEX NAME: lists the test sources with this name that match (-l) or do not match (-L).
+test_sources() { find -- */src/test/java -path "*/$3.java" -exec grep -E "$1" "$2" {} + || :; }
 
 # Reads a list of test sources, and fails unless each class has a result. Maven is silent if a filter selects too little.
 expect_results() {

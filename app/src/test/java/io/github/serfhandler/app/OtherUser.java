@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -21,12 +22,24 @@ public final class OtherUser {
 
   /** Changes a command line of {@link Programs} so that it runs with this user and group ID. */
   public static void become(int id, ProcessBuilder program) {
-    List<String> command = program.command();
-    command.replaceAll(
-        word -> word.replace(TARGET.resolve(JAR).toString(), COPY.resolve(JAR).toString()));
+    useCopy(program.command());
+    program
+        .command()
+        .addAll(0, List.of("setpriv", "--reuid=" + id, "--regid=" + id, "--clear-groups"));
+  }
+
+  /** Writes a {@code ./serf-handler} that every user can run to a directory. */
+  public static void writeLauncher(Path directory) throws IOException {
+    List<String> command = Programs.command();
+    useCopy(command);
+    Programs.writeLauncher(directory, command);
+    share(directory.resolve("serf-handler"));
+  }
+
+  private static void useCopy(List<String> command) {
+    Collections.replaceAll(command, TARGET.resolve(JAR).toString(), COPY.resolve(JAR).toString());
     // The class archive belongs to the original jar.
     command.removeIf(word -> word.startsWith("-XX:SharedArchiveFile="));
-    command.addAll(0, List.of("setpriv", "--reuid=" + id, "--regid=" + id, "--clear-groups"));
   }
 
   private static Path copyProgram() {

@@ -115,7 +115,10 @@ public final class Programs
 
   /** Writes {@code ./serf-handler} to a directory, which then looks like a checkout. */
   public static void writeLauncher(Path directory) throws IOException {
-    List<String> command = command();
+    writeLauncher(directory, command());
+  }
+
+  static void writeLauncher(Path directory, List<String> command) throws IOException {
     command.add(1, "-Dserf-handler.command=./serf-handler");
     String words = command.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
     Path launcher =

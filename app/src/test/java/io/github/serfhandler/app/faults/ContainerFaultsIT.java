@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Stops, kills and restarts containers, a real Docker daemon and serf-handler, and checks which
  * instances another machine then has in rotation.
  */
+@Tag("long")
 class ContainerFaultsIT {
   /** Containers keep running while the daemon is stopped. */
   private static final String LIVE_RESTORE = "--live-restore";

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills and stops etcd and its watchers while values are written. The tests share etcd and the
  * cluster, and each test starts its own watchers.
  */
+@Tag("long")
 class EtcdFaultsIT {
   /** Longer than the timeout of a request to etcd. */
   private static final Duration LONG = Duration.ofSeconds(8);

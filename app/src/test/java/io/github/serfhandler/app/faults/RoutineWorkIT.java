@@ -276,6 +276,7 @@ class RoutineWorkIT {
 
   @Fault("a host with two of three web servers loses its network")
   @Order(13)
+  @Tag("long")
   void losesOnlyRequestsToAHostWithoutNetwork(Trial trial) {
     powerOff(trial, true);
   }

@@ -193,6 +193,7 @@ class TwoSitesIT {
   }
 
   @Fault("the smaller of two sites without prefer_zone is cut off, and its daemon restarts")
+  @Tag("long")
   void keepsOnlyReachableInstancesOnTheSmallerSide(Trial trial) {
     Host balancer = sites.balancer();
     sites.reload("");

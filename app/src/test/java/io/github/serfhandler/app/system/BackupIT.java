@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -126,6 +127,7 @@ class BackupIT {
 
   /** The heap is 64 MiB. Repeated entries are read like others, but are published only once. */
   @Test
+  @Tag("long")
   void importsAFileThatIsLargerThanTheHeapButRefusesItFromAPipe() throws IOException {
     try (Writer out = Files.newBufferedWriter(temp.resolve("big.json"))) {
       out.write("[\n");

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,6 +45,7 @@ class ConfigConvergenceIT {
   }
 
   @Test
+  @Tag("long")
   void allNodesGetABurstEvenIfKilledMeanwhile() {
     ConfigCluster cluster =
         new ConfigCluster(serf, programs, temp, "--config-sync-max=5s").withLanProfile();

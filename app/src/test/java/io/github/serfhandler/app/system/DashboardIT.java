@@ -36,6 +36,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -215,6 +216,7 @@ class DashboardIT {
   }
 
   @Test
+  @Tag("long")
   void keepsFailedNodesWhenTheSerfAgentRestarts() {
     List<SerfNode> nodes =
         serf.startJoined(
@@ -305,6 +307,7 @@ class DashboardIT {
   }
 
   @Test
+  @Tag("long")
   void comparesTheNodes() throws IOException {
     // With this profile, queries wait 3.2 s for responses instead of 1.6 s.
     SerfOptions patient = node("web1").withProfile("lan");
@@ -1094,6 +1097,7 @@ class DashboardIT {
   }
 
   @Test
+  @Tag("long")
   void showsThousandsOfNodes() {
     try (FakeAgent fake = FakeAgent.start()) {
       fake.members(

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the commands of a real {@code etcdctl exec-watch} in a chosen order. */
 @Timeout(600)
+@Tag("long")
 class EtcdOrderIT {
   /** Holds a command back until the test writes to the named pipe of its index. */
   private static final String GATE =

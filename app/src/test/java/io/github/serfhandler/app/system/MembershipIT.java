@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -214,6 +215,7 @@ class MembershipIT {
   }
 
   @Test
+  @Tag("long")
   void removesHundredsOfFailedNodesAtOnce() throws Exception {
     List<SerfNode> nodes = start("web1", "web2");
     SerfNode web1 = nodes.get(0);
@@ -240,6 +242,7 @@ class MembershipIT {
   }
 
   @Test
+  @Tag("long")
   void anIsolatedNodeRemovesNothingWithoutForce() throws Exception {
     List<SerfNode> nodes = start("web1", "web2");
     SerfNode web1 = nodes.get(0);

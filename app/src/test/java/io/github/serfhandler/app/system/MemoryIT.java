@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -159,6 +160,7 @@ class MemoryIT {
    * Runs with the launcher's default heap and with every feature enabled that keeps state per key.
    */
   @Test
+  @Tag("long")
   void anAgentCarriesTheMaximumNumberOfKeys() throws Exception {
     agent.members(members(3));
     ConfDir conf = new ConfDir(temp.resolve("conf"));

@@ -161,9 +161,7 @@ class OrdinaryUserIT {
   void theManualsNagiosCheckReportsEachSeverity() throws IOException {
     String page = Files.readString(Path.of("../docs/how-to/monitor-with-nagios.md"));
     Files.writeString(temp.resolve("check"), page.split("```(sh\n)?", -1)[1]);
-    Programs.writeLauncher(temp);
-    Files.setPosixFilePermissions(
-        temp.resolve("serf-handler"), PosixFilePermissions.fromString("rwxr-xr-x"));
+    OtherUser.writeLauncher(temp);
     for (SerfNode node : serf.startJoined(List.of(options("a"), options("b")))) {
       configure(
           node,

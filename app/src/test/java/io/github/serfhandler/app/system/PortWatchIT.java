@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -124,6 +125,7 @@ class PortWatchIT {
   }
 
   @Test
+  @Tag("long")
   void aRestartDoesNotAbortARollingUpdate() throws Exception {
     Path value = Files.writeString(temp.resolve("web.json"), "{}");
     PackagedProgram update;

@@ -27,6 +27,7 @@ import java.time.Clock;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -58,6 +59,7 @@ class PurgeIT {
   }
 
   @Test
+  @Tag("long")
   void reachesANodeThatReturnsAfterTheKeyWasPublishedAgain() {
     Path key = temp.resolve("ops.key");
     String signed = "--signing-key=" + key;

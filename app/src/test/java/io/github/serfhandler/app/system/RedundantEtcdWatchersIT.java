@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -133,6 +134,7 @@ class RedundantEtcdWatchersIT {
   }
 
   @Test
+  @Tag("long")
   void catchesUpAfterEtcdAndAWatcherWereKilledAndTheHistoryWasCompacted() throws Exception {
     watchKeys(6);
     cluster.awaitContents(expected);
@@ -149,6 +151,7 @@ class RedundantEtcdWatchersIT {
   }
 
   @Test
+  @Tag("long")
   void continuesWithHigherVersionsAfterEtcdWasRebuilt() throws Exception {
     watchKeys(6);
     // Raises the version above the revisions that the rebuilt etcd will reach.

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -192,6 +193,7 @@ class RolloutIT {
   }
 
   @Test
+  @Tag("long")
   void nodesMayJoinLeaveAndReturn() throws Exception {
     SerfNode leaving = nodes.get(2);
     PackagedProgram rollout = startRollout("nodes", SHORT);

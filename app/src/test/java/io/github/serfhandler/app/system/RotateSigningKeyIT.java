@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -274,6 +275,7 @@ class RotateSigningKeyIT {
   }
 
   @Test
+  @Tag("long")
   void recoversFromEarlyDistrustAndANodeThatWasDown() throws Exception {
     Site a = new Site("a", "p", old, "");
     Site b = new Site("b", "p", old, "");

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests rolling updates of an application that registers itself and watches its key. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("long")
 class SelfRegistrationRolloutIT {
   /** Deregisters for each value, and returns with a new ID and port unless the value is bad. */
   private static final String APP =

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -154,6 +155,7 @@ class WatchDirIT {
   }
 
   @Test
+  @Tag("long")
   void aWatcherWithoutStateContinuesWithHigherVersions() throws IOException {
     PackagedProgram watcher = watchOneKey();
     for (int n = 2; n <= 4; n++) {

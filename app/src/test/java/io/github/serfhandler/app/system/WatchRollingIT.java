@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -190,6 +191,7 @@ class WatchRollingIT {
   }
 
   @Test
+  @Tag("long")
   void anotherWatcherContinuesIfTheCoordinatorIsKilled() throws Exception {
     timing = program -> {}; // The coordinator must be killed within the default soak time.
     write("{\"n\": 1}");
@@ -214,6 +216,7 @@ class WatchRollingIT {
 
   /** No node sees this failure itself, so only the replicated verdict prevents another attempt. */
   @Test
+  @Tag("long")
   void anotherWatcherDoesNotRetryWhatTheVerificationCommandRejected() throws Exception {
     write("{\"n\": 1}");
     PackagedProgram other = agent(nodes.get(1), "");

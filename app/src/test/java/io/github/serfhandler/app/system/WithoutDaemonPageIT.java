@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * last file that the text before it names.
  */
 @Timeout(600)
+@Tag("long")
 class WithoutDaemonPageIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern STEP = Pattern.compile("(?ms)(.*?)^```(\\w*)\n.*?^```\n");

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -114,6 +115,7 @@ class WithoutDaemonStatusIT {
   }
 
   @Test
+  @Tag("long")
   void bothKindsOfNodeSeeTheProblemsOfEvent() throws IOException {
     // The manual recommends a filter, because each internal message of b would start event.
     SerfNode a = start("a", "user:deploy,user:other,query,member-join,member-update");

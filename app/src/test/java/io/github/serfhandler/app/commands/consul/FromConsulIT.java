@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -200,6 +201,7 @@ class FromConsulIT {
   }
 
   @Test
+  @Tag("long")
   void comparesDnsTheSettingsOfChecksAndMoreKeysThanFitOneResponse() throws Exception {
     Path secret = Files.createTempFile(root, "peer", "");
     Files.writeString(secret, "0123456789abcdef".repeat(4));
