@@ -13,6 +13,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.managed.FilePreview;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.schedule.FileEvents;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -78,6 +79,9 @@ final class FileChecks {
       Optional<Path> unusable =
           files
               .limit(MAX_FILES)
+              // A command of root has such files while it runs, and leaves them after a power
+              // failure.
+              .filter(file -> !isTemporary(file))
               .filter(file -> uid != 0 && !isUsable(file, uid))
               .min(Comparator.naturalOrder());
       if (unusable.isEmpty()) {
@@ -91,6 +95,10 @@ final class FileChecks {
     } catch (IOException | UncheckedIOException e) {
       found.warn("file owners", "cannot read all of " + directory + ": " + e.getMessage(), "");
     }
+  }
+
+  private static boolean isTemporary(Path file) {
+    return String.valueOf(file.getFileName()).startsWith(FileEvents.TEMPORARY_PREFIX);
   }
 
   /**

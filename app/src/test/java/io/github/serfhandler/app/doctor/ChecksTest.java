@@ -268,6 +268,19 @@ class ChecksTest {
   }
 
   @Test
+  void ignoresTheTemporaryFilesOfACommandThatRootRan() throws IOException {
+    assumeTrue(Files.getAttribute(directory, "unix:uid").equals(0), "run as root");
+    Path conf = Files.createDirectory(directory.resolve("conf"));
+    Path leftover = Files.createDirectory(conf.resolve(".serf-handler-48bfd1d237bfd0a6.tmp"));
+    Files.setAttribute(
+        Files.createFile(leftover.resolve(".serf-handler-1.tmp")), "unix:mode", 0600);
+    Files.setAttribute(leftover, "unix:mode", 0700);
+    Files.setAttribute(conf, "unix:uid", 54_321);
+
+    assertThat(texts(owners(conf))).singleElement().asString().startsWith("ok file owners: ");
+  }
+
+  @Test
   void reportsUnknownVariables() {
     assertThat(
             texts(
