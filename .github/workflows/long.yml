@@ -17,6 +17,7 @@ jobs:
         include:
           - part: integration
           - part: faults
+          - part: operations
           - part: soak
           - part: simulations
           - part: seeds

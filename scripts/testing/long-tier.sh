@@ -14,11 +14,18 @@ part_integration() {
   test_sources -l 'Tag\("long' '*IT' | grep -v /faults/ | step integration-completeness './test long integration' expect_results
 }
 
-# all fault tests, with all repetitions
+# the fault tests with all repetitions: kills, stops, partitions, full and stalled disks, concurrent writes
 part_faults() {
   add_options -Dfaults=full
-  step faults './test long faults' maven_tests app verify -Dtest=NONE -Dit.test='**/faults/*IT,!SoakIT'
-  test_sources -l @Fault 'faults/*IT' | grep -v /SoakIT | step faults-completeness './test long faults' expect_results
+  step faults './test long faults' maven_tests app verify -Dtest=NONE -Dit.test='**/faults/*IT,!SoakIT,!RoutineWorkIT,!OperatorFaultsIT'
+  test_sources -l @Fault 'faults/*IT' | grep -vE '/(SoakIT|RoutineWorkIT|OperatorFaultsIT)' |
+    step faults-completeness './test long faults' expect_results
+}
+
+# the two longest fault tests: routine work fails no request, and status reports only the actual fault
+part_operations() {
+  add_options -Dfaults=full
+  step operations './test long operations' maven_tests app verify -Dtest=NONE -Dit.test=RoutineWorkIT,OperatorFaultsIT
 }
 
 # overlapping faults on 12 nodes, and whether the daemons grow
