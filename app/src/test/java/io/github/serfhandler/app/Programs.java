@@ -35,7 +35,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  * end with the test, or with the class if the field is static. When a test fails, their output is
  * added to its error. Any thread may start a program.
  *
- * <p>A test fails if a daemon has missed an event, which only its safety net repaired (ADR 3).
+ * <p>A test fails if a daemon has missed an event, which only its safety net repaired (ADR 3). A
+ * daemon whose clock jumps is exempt, because a jump causes no event.
  */
 public final class Programs
     implements BeforeAllCallback,
@@ -62,6 +63,7 @@ public final class Programs
           "-Djdk.lang.Process.launchMechanism=FORK");
 
   private final List<PackagedProgram> started = new ArrayList<>();
+  private final List<PackagedProgram> withShiftedClock = new ArrayList<>();
   private @Nullable Path folder;
   private boolean forClass;
 
@@ -143,10 +145,11 @@ public final class Programs
       Files.createFile(out);
       Files.createFile(err);
       Process process = builder.start();
+      PackagedProgram program = new PackagedProgram(command, process, out, err);
       if (builder.environment().containsKey("FAKETIME_TIMESTAMP_FILE")) {
         var unused = process.onExit().thenAccept(Programs::tidyAfterFaketime);
+        withShiftedClock.add(program);
       }
-      PackagedProgram program = new PackagedProgram(command, process, out, err);
       started.add(program);
       Orphans.prevent(program.process());
       return program;
@@ -264,6 +267,7 @@ public final class Programs
   synchronized void close() {
     started.forEach(PackagedProgram::close);
     started.clear();
+    withShiftedClock.clear();
     if (folder == null) {
       return;
     }
@@ -293,6 +297,7 @@ public final class Programs
 
   private synchronized List<String> repairs() {
     return started.stream()
+        .filter(one -> !withShiftedClock.contains(one))
         .flatMap(one -> one.err().lines())
         .filter(line -> line.contains(Reactions.REPAIR_MESSAGE))
         .toList();
