@@ -64,6 +64,7 @@ run_check() {
   sed -n "s/^check-[a-z-]*: \(.*skipped, \)/skipped\t$name\t\1/p" "$results/$name.log" | sed 's/\tskipped, /\t/' >"$results/$name.tests"
   if [ "$is_strict" ] && [ -s "$results/$name.tests" ]; then
     say "$name: with --strict, nothing may be skipped"
+    sed -i 's/$/; with --strict, that fails the run/' "$results/$name.tests"
     return 1
   fi
   case $(cat "$results/$name.status") in

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
 /** Checks that every test class and check belongs to a tier, and that a workflow runs each tier. */
@@ -29,18 +30,20 @@ class TiersTest {
     List<String> classes = testClasses();
 
     assertThat(classes).hasSizeGreaterThan(500);
+    SoftAssertions all = new SoftAssertions();
     for (String file : classes) {
       String module = file.substring(0, file.indexOf("/src/"));
-      assertThat(modules).as("the modules that ./test runs, for %s", file).contains(module);
-      assertThat(file).as("a name that Maven selects").matches(TEST_FILE);
-      assertThat(
+      all.assertThat(modules).as("add the module of %s to ./test", file).contains(module);
+      all.assertThat(file).as("Maven runs only classes named *Test or *IT").matches(TEST_FILE);
+      all.assertThat(
               find("@(?:Arch)?Tag\\(([^)]*)\\)", file).stream().map(tag -> tag.replace("\"", "")))
-          .as("the tags of %s", file)
+          .as("no tier selects a tag of %s; use one of those in CONTRIBUTING.md", file)
           .isSubsetOf(selectedTags(module, file));
-      assertThat(find("^\\s*(@(?:En|Dis)abled\\w*)", file))
+      all.assertThat(find("^\\s*(@(?:En|Dis)abled\\w*)", file))
           .as("what keeps %s from running; use the tag long, or an assumption", file)
           .isEmpty();
     }
+    all.assertAll();
   }
 
   /** Returns the tags with which some tier still runs a test of this file. */
@@ -67,12 +70,16 @@ class TiersTest {
         }
       }
     }
-    assertThat(called).as("the checks that ./test runs").hasSameElementsAs(checks);
+    assertThat(checks.stream().filter(check -> !called.contains(check)))
+        .as("the checks in no tier; call each from ./test or from a part in %s", LONG_TIER)
+        .isEmpty();
+    assertThat(called).as("the checks that a tier runs").isNotEmpty().isSubsetOf(checks);
   }
 
   @Test
   void theScheduledWorkflowRunsEachPartOfTheLongTier() throws IOException {
     assertThat(find("^ +- part: (\\w+)$", ".github/workflows/long.yml"))
+        .as("the matrix of .github/workflows/long.yml; list each part of %s there", LONG_TIER)
         .isNotEmpty()
         .containsExactlyInAnyOrderElementsOf(find("^part_(\\w+)\\(\\)", LONG_TIER));
   }
