@@ -156,10 +156,13 @@ class HaproxyTrafficIT {
   private void awaitRest() {
     Waiting.until(
         "nothing left to do",
-        () ->
-            assertThat(conf.text(".serf-handler/files.json"))
-                .contains(
-                    "\"state\": \"current\"", "\"reloadPending\": false", "\"problem\": \"\""));
+        () -> {
+          // The report can be one second old.
+          assertThat(Files.getLastModifiedTime(folder.resolve("conf/.serf-handler/files.json")))
+              .isGreaterThanOrEqualTo(Files.getLastModifiedTime(folder.resolve("haproxy.cfg")));
+          assertThat(conf.text(".serf-handler/files.json"))
+              .contains("\"state\": \"current\"", "\"reloadPending\": false", "\"problem\": \"\"");
+        });
   }
 
   /**
@@ -300,6 +303,14 @@ class HaproxyTrafficIT {
     socket.await(WEB, first, "weight 9");
     socket.await(WEB, third, "weight 100");
     socket.await(WEB, second, "maint");
+    // The file follows the socket. If HAProxy is down when the file changes, the daemon reloads it.
+    Waiting.until(
+        "the changes in the file",
+        () ->
+            assertThat(file)
+                .content()
+                .contains("weight 9", "server n3:")
+                .doesNotContain("server n2:"));
     awaitRest();
     long before = reloads();
 
