@@ -139,19 +139,6 @@ public final class PackagedProgram {
     return String.valueOf(process.pid());
   }
 
-  /** Kills the process and its children, and waits until none of them can write a file. */
-  void close() {
-    // After an exit, descendants() lists those of whichever process has the same ID by now.
-    List<ProcessHandle> children = process.isAlive() ? process.descendants().toList() : List.of();
-    process.destroyForcibly();
-    children.forEach(ProcessHandle::destroyForcibly);
-    int ignored = status();
-    for (ProcessHandle child : children) {
-      // A killed child that its new parent has not reaped is reported as alive, but has no command.
-      Waiting.until("its end", () -> assertThat(child.info().command()).isEmpty());
-    }
-  }
-
   @Override
   public String toString() {
     return command + "\n-- out:\n" + out() + "\n-- err:\n" + err();

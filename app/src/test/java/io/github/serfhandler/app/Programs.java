@@ -7,6 +7,7 @@ import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
+import io.github.serfhandler.testkit.ProcessFamily;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -62,6 +63,7 @@ public final class Programs
           "-XX:ArchiveRelocationMode=0",
           "-Djdk.lang.Process.launchMechanism=FORK");
 
+  private final ProcessFamily family = new ProcessFamily();
   private final List<PackagedProgram> started = new ArrayList<>();
   private final List<PackagedProgram> withShiftedClock = new ArrayList<>();
   private @Nullable Path folder;
@@ -144,7 +146,7 @@ public final class Programs
       // These files stay empty if a test redirects the streams.
       Files.createFile(out);
       Files.createFile(err);
-      Process process = builder.start();
+      Process process = family.start(builder);
       PackagedProgram program = new PackagedProgram(command, process, out, err);
       if (builder.environment().containsKey("FAKETIME_TIMESTAMP_FILE")) {
         var unused = process.onExit().thenAccept(Programs::tidyAfterFaketime);
@@ -265,7 +267,9 @@ public final class Programs
 
   /** Ends all started processes. */
   synchronized void close() {
-    started.forEach(PackagedProgram::close);
+    if (!started.isEmpty()) {
+      family.kill();
+    }
     started.clear();
     withShiftedClock.clear();
     if (folder == null) {

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 
 /**
  * A child process that always ends with this JVM. Thread-safe.
@@ -42,10 +41,12 @@ public final class GuardedProcess implements AutoCloseable {
 
   private static final Duration TIMEOUT = ChildLog.TIMEOUT;
 
+  private final ProcessFamily family;
   private final Process shell;
   private final long pid;
 
-  private GuardedProcess(Process shell, long pid) {
+  private GuardedProcess(ProcessFamily family, Process shell, long pid) {
+    this.family = family;
     this.shell = shell;
     this.pid = pid;
   }
@@ -55,11 +56,12 @@ public final class GuardedProcess implements AutoCloseable {
     List<String> argv = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "guard", log.toString()));
     argv.addAll(command);
     try {
+      ProcessFamily family = new ProcessFamily();
       Process shell =
-          new ProcessBuilder(argv)
-              .directory(directory.toFile())
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
+          family.start(
+              new ProcessBuilder(argv)
+                  .directory(directory.toFile())
+                  .redirectError(ProcessBuilder.Redirect.DISCARD));
       // The shell closes its end after this line.
       try (BufferedReader out =
           new BufferedReader(
@@ -68,7 +70,7 @@ public final class GuardedProcess implements AutoCloseable {
         if (first == null) {
           throw new IOException("the guarding shell printed no process id");
         }
-        return new GuardedProcess(shell, Long.parseLong(first));
+        return new GuardedProcess(family, shell, Long.parseLong(first));
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + command, e);
@@ -122,13 +124,11 @@ public final class GuardedProcess implements AutoCloseable {
     }
   }
 
-  /** Kills the process and its children if it is running, and waits for their end. */
+  /** Kills the process and everything that it has started, and waits for their end. */
   @Override
   public void close() {
-    List<ProcessHandle> children =
-        isRunning()
-            ? ProcessHandle.of(pid).stream().flatMap(ProcessHandle::descendants).toList()
-            : List.of();
+    // The shell reaps the process, and then exits.
+    family.kill(shell.toHandle());
     try {
       shell.getOutputStream().close();
     } catch (IOException e) {
@@ -137,21 +137,5 @@ public final class GuardedProcess implements AutoCloseable {
     if (!awaitEnd(TIMEOUT)) {
       throw new IllegalStateException("process " + pid + " did not end");
     }
-    children.forEach(ProcessHandle::destroyForcibly);
-
-    Awaitility.await("the children of " + pid + " to end")
-        .atMost(TIMEOUT)
-        .pollDelay(Duration.ZERO)
-        .pollInterval(ChildLog.POLL)
-        .until(() -> children.stream().allMatch(GuardedProcess::hasEnded));
-  }
-
-  /**
-   * A killed child remains a zombie until its new parent reaps it. A zombie appears alive but has
-   * no command. Its sockets stay open until its other threads have exited too.
-   */
-  private static boolean hasEnded(ProcessHandle child) {
-    String[] threads = Path.of("/proc", String.valueOf(child.pid()), "task").toFile().list();
-    return child.info().command().isEmpty() && (threads == null || threads.length <= 1);
   }
 }

@@ -187,12 +187,9 @@ public final class SerfNode {
     awaitEnd();
   }
 
-  /** Sends SIGKILL and waits for the process to end. */
-  public void kill() {
-    synchronized (this) {
-      running().signal("KILL");
-    }
-    awaitEnd();
+  /** Kills the Serf agent and its event handlers with SIGKILL, and waits for their end. */
+  public synchronized void kill() {
+    running().close();
   }
 
   /**

@@ -109,6 +109,25 @@ class SerfClusterIT {
   }
 
   @Test
+  void endsWhatAnEventHandlerLeftBehindWhenTheAgentIsKilled(@TempDir Path folder)
+      throws IOException {
+    Path file = folder.resolve("pid");
+    String handler =
+        "user:stay=(sleep 600 >/dev/null 2>&1 & echo $!) > "
+            + file
+            + ".new; mv "
+            + file
+            + ".new "
+            + file;
+    SerfNode node = serf.start(SerfOptions.named("a").withEventHandler(handler));
+    node.event("stay", "");
+    Awaitility.await().until(() -> Files.exists(file));
+    long pid = Long.parseLong(Files.readString(file).strip());
+    node.kill();
+    assertThat(ProcessHandle.of(pid).flatMap(child -> child.info().command())).isEmpty();
+  }
+
+  @Test
   void agentsEndWhenTheJvmIsKilled(@TempDir Path folder) throws IOException {
     Process jvm =
         new ProcessBuilder(

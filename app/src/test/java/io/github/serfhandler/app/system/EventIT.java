@@ -40,6 +40,7 @@ class EventIT {
   private static List<SerfNode> nodes = List.of();
   private static Path jar = Path.of("");
 
+  private Path temp = Path.of("");
   private ConfDir conf = new ConfDir(Path.of(""));
 
   @BeforeAll
@@ -68,8 +69,10 @@ class EventIT {
     return nodes.get(0);
   }
 
+  /** The event handler can outlive a test, so its files are deleted only after the agent's end. */
   @BeforeEach
-  void handle(@TempDir Path temp) throws IOException {
+  void handle() throws IOException {
+    temp = Files.createTempDirectory(shared, "test");
     conf = new ConfDir(temp.resolve("conf"));
     install();
   }
@@ -195,7 +198,7 @@ class EventIT {
    * The generated files are written first, then the commands run, and the response is sent last.
    */
   @Test
-  void respondsWhenTheFilesAndCommandsOfAChangeAreDone(@TempDir Path temp) throws IOException {
+  void respondsWhenTheFilesAndCommandsOfAChangeAreDone() throws IOException {
     Path settings = temp.resolve("settings.yml");
     String yaml =
         """

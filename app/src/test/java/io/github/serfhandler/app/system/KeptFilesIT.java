@@ -164,12 +164,12 @@ class KeptFilesIT {
     }
     awaitText("out.txt", "p/web \n");
     awaitReloads(3);
-    // The command writes its log last, so after that the folder can be deleted.
     Waiting.until(
         "the log",
         () ->
             assertThat(folder.conf().text(".serf-handler/event.log"))
                 .matches("(?s)(.*out\\.txt){3}.*"));
+    // The agent would outlive the test, and its event handler writes to the temporary directory.
     node.kill();
   }
 
