@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Sends commands to HAProxy's runtime socket. Each command uses its own connection, which HAProxy
+ * Sends commands to HAProxy's runtime socket. Each line uses its own connection, which HAProxy
  * closes after the response (management guide, 9.3, non-interactive mode). Thread-safe.
  */
 final class RuntimeSocket {

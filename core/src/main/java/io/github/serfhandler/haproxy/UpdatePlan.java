@@ -23,14 +23,15 @@ import java.util.stream.Collectors;
  * set to 0 before they are drained or put into maintenance, and spare servers have weight 0 in the
  * file. A server in maintenance or drain with any other weight is controlled by an operator and is
  * left alone. An interrupted plan never leaves a state that looks like an operator's, and never
- * sends traffic to an unwanted address.
+ * sends traffic to an unwanted address. During a reload, each line of commands may reach another
+ * process than the one whose state was read. The weight and the state are therefore set together.
  *
  * <p>Sticky clients ignore both the weight and a drain. In their backends, an ejected or draining
  * server is therefore also marked down, with its check disabled. Unlike maintenance, this leaves
  * the administrative state to the operator.
  */
 final class UpdatePlan {
-  /** The commands to run now, in order (management guide, 9.3). */
+  /** The lines of commands to run now, in order (management guide, 9.3). */
   final List<String> commands = new ArrayList<>();
 
   /**
@@ -114,8 +115,7 @@ final class UpdatePlan {
     draining.addAll(leaving);
     for (RunningServer server : leaving) {
       if (!filled && !server.isDrain()) {
-        setWeight(server, 0);
-        set(server, "state drain");
+        setTogether(server, "weight 0", "state drain");
       }
       boolean isDrainedByOperator = server.isDrain() && server.weight() > 0;
       if (!filled && !isDrainedByOperator && isSticky.test(server.backend())) {
@@ -133,17 +133,15 @@ final class UpdatePlan {
   }
 
   private void disable(RunningServer server) {
-    if (!server.isMaint()) {
-      // A nonzero weight marks a server that an operator drained, so keep it.
-      if (!server.isDrain()) {
-        setWeight(server, 0);
-      }
+    if (server.isDrain() && server.weight() > 0) {
+      // The weight marks a server that an operator drained, so keep it.
       set(server, "state maint");
+    } else if (!server.isMaint()) {
+      setTogether(server, "weight 0", "state maint");
     }
   }
 
   private void keep(RunningServer server, Backend.Server wanted) {
-
     if (wanted.checked() && !server.hasCheck()) {
       missing++;
     }
@@ -157,10 +155,11 @@ final class UpdatePlan {
         set(server, "health up");
       }
     }
-    if (server.isOutOfRotation()) {
-      set(server, "state ready");
+    if (server.isOutOfRotation() || (wanted.weight() > 0 && server.weight() != wanted.weight())) {
+      setTogether(server, "state ready", "weight " + wanted.weight());
+    } else {
+      setWeight(server, wanted.weight());
     }
-    setWeight(server, wanted.weight());
     if (movesClients) {
       markDown(server);
     }
@@ -236,6 +235,10 @@ final class UpdatePlan {
 
   private void set(RunningServer server, String value) {
     commands.add(command(server, value));
+  }
+
+  private void setTogether(RunningServer server, String first, String second) {
+    commands.add(command(server, first) + "; " + command(server, second));
   }
 
   private static String command(RunningServer server, String value) {

@@ -31,7 +31,11 @@ final class FakeHaproxy {
     return used;
   }
 
-  void take(String command) {
+  void take(String line) {
+    List.of(line.split("; ", -1)).forEach(this::run);
+  }
+
+  private void run(String command) {
     String[] words = command.split(" ", -1);
     RunningServer s = servers.get(words[2]);
     if (s == null) {

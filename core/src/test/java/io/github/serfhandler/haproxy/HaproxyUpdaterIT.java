@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests updates of a real HAProxy between a client and small web servers. */
 class HaproxyUpdaterIT {
@@ -99,7 +102,7 @@ class HaproxyUpdaterIT {
     assertThat(done(live.update(HaproxySnapshots.of(left(one))))).isEqualTo("weight, drain");
     assertThat(live.update(HaproxySnapshots.of(left(one))).done()).isEmpty();
     time.addAndGet(Duration.ofMinutes(1).toNanos());
-    assertThat(done(live.update(HaproxySnapshots.of(left(one))))).isEqualTo("maint");
+    assertThat(done(live.update(HaproxySnapshots.of(left(one))))).isEqualTo("weight, maint");
     one.release();
     assertThat(slow.get()).isEqualTo(one.host());
   }
@@ -144,6 +147,38 @@ class HaproxyUpdaterIT {
     assertThat(done(up)).isEqualTo("ready, weight");
     assertThat(up.needsReload()).isFalse();
     assertThat(List.of(get("/"), get("/"))).contains(one.host());
+  }
+
+  /** Each connection to the socket may reach another process, which has the states of the file. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @SuppressWarnings("try") // The updater uses the socket by its path.
+  void aNewProcessDuringAnUpdateLeavesNoServerDisabled(boolean isLeaving) throws Exception {
+    Snapshot both = HaproxySnapshots.of(at(one), at(two));
+    Member down = HaproxySnapshots.alive("n1", one.host(), tag(one), "down=shop/web");
+    Snapshot partly = HaproxySnapshots.of(down, at(two));
+    write(isLeaving ? both : partly);
+    haproxy.kill();
+    haproxy.restart();
+    RuntimeSocket socket = new RuntimeSocket(dir.resolve("s"), Duration.ofMinutes(1));
+    AtomicBoolean isReplaced = new AtomicBoolean();
+    ScriptedSocket.Script replacing =
+        command -> {
+          String response = socket.send(command);
+          if (command.startsWith("set server") && !isReplaced.getAndSet(true)) {
+            haproxy.kill();
+            haproxy.restart();
+          }
+          return response;
+        };
+
+    try (ScriptedSocket unused = new ScriptedSocket(dir.resolve("l"), replacing)) {
+      assertThat(updaterAt("l", Duration.ofMinutes(1)).updateInMemory(isLeaving ? partly : both))
+          .contains("n1:");
+    }
+    assertThat(live.update(both).needsReload()).isFalse();
+
+    assertThat(List.of(get("/"), get("/"))).containsExactlyInAnyOrder(one.host(), two.host());
   }
 
   @Test
@@ -325,7 +360,7 @@ class HaproxyUpdaterIT {
     Snapshot snapshot = HaproxySnapshots.of(unchecked(one));
     assertThat(settle(snapshot).done()).isEmpty();
     command("set server %s weight 7", one);
-    assertThat(done(live.update(snapshot))).isEqualTo("weight");
+    assertThat(done(live.update(snapshot))).isEqualTo("ready, weight");
 
     assertThat(settle(snapshot).done()).isEmpty();
     haproxy.kill();
@@ -417,7 +452,10 @@ class HaproxyUpdaterIT {
 
   /** Returns what was changed, without the names of servers and the new values. */
   private static String done(Result result) {
-    return result.done().replaceAll("set server \\S+ (?:state )?(\\w+)[^,]*", "$1");
+    return result
+        .done()
+        .replace(';', ',')
+        .replaceAll("set server \\S+ (?:state )?(\\w+)[^,]*", "$1");
   }
 
   private String get(String path) {

@@ -77,6 +77,39 @@ class UpdatePlanPropertyTest {
         .isEmpty();
   }
 
+  /** After a reload, the rest of a plan reaches a process with other states. */
+  @Property
+  void neverImitatesAnOperatorInAnotherProcess(@ForAll long seed, @ForAll boolean isSticky) {
+    Random random = new Random(seed);
+    List<RunningServer> servers =
+        haproxy(random).servers().stream().filter(one -> !isOperators(one)).toList();
+    UpdatePlan plan =
+        new UpdatePlan(List.of(wanted(random)), servers, mayFinish(2, 2), name -> isSticky);
+
+    for (String line : plan.commands.stream().filter(one -> !one.contains(" addr ")).toList()) {
+      FakeHaproxy other = new FakeHaproxy();
+      for (RunningServer one : servers) {
+        boolean isDown = random.nextBoolean();
+        other.put(
+            new RunningServer(
+                one.backend(),
+                one.name(),
+                one.addr(),
+                one.port(),
+                isDown ? 5 : 0,
+                isDown ? 0 : 100,
+                6,
+                isDown));
+      }
+      other.take(line);
+      assertThat(other.servers()).as(line).noneMatch(UpdatePlanPropertyTest::isOperators);
+    }
+  }
+
+  private static boolean isOperators(RunningServer server) {
+    return server.isOutOfRotation() && server.weight() > 0;
+  }
+
   /** Switches between the servers of three zones, of which only the first has a slot at first. */
   @Property
   void neverEmptiesTheBackendWhenTheZoneChanges(@ForAll long seed) {
@@ -113,7 +146,7 @@ class UpdatePlanPropertyTest {
   private static Set<String> operators(FakeHaproxy haproxy, Backend wanted) {
     Set<String> out = new HashSet<>();
     for (RunningServer server : haproxy.servers()) {
-      if ((server.isMaint() || server.isDrain()) && server.weight() > 0) {
+      if (isOperators(server)) {
         out.add(endpoint(server));
       }
     }
