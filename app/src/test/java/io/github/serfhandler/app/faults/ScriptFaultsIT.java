@@ -132,9 +132,12 @@ class ScriptFaultsIT {
     assertAllDoneOnce();
     awaitCount("failed", kills);
     awaitCount("handled", sent.size());
-    assertThat(program.logged("WARN"))
-        .filteredOn(line -> line.contains("user:work="))
-        .hasSize(kills);
+    Waiting.until(
+        "a warning for each kill",
+        () ->
+            assertThat(program.logged("WARN"))
+                .filteredOn(line -> line.contains("user:work="))
+                .hasSize(kills));
     trial.report(
         "%d kills, all counted as failed and logged; %d later events, each handled once",
         kills, sent.size());

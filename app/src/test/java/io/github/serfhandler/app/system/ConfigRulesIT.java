@@ -76,7 +76,6 @@ class ConfigRulesIT {
     Run unfit = publish(cluster, node, "db", "{\"port\": 0}");
     assertThat(unfit.out()).containsPattern("a +rejected +check failed \\(status 1\\)");
     assertThat(cluster.conf(node).file("p/db.json")).doesNotExist();
-    assertThat(cluster.program(node).err()).doesNotContain("hunter2");
     Run status =
         Run.of("config", "status", "p", "db", Waiting.PATIENT, "--rpc-addr=" + node.rpcAddr());
     assertThat(status.out()).containsPattern("a +- +- +rejected 2");
@@ -91,8 +90,8 @@ class ConfigRulesIT {
     assertThat(cluster.conf(node).file("p/other.json")).doesNotExist();
     Run other = publish(cluster, node, "other", "{\"port\": \"any\"}", "--all-at-once");
     assertThat(other.status()).as(other.toString()).isZero();
-    assertThat(cluster.program(node).err())
-        .contains("version 1 applied immediately, without a rolling update");
+    cluster.program(node).awaitErr("version 1 applied immediately, without a rolling update");
+    assertThat(cluster.program(node).err()).doesNotContain("hunter2");
   }
 
   /** Other nodes resend a rejected version at increasing intervals. */
