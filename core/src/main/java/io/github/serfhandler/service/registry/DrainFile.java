@@ -167,7 +167,9 @@ final class DrainFile {
         FileLock.acquire(
                 Directories.open(lock, "rw-------", Set.of(StandardOpenOption.WRITE)), LOCK_TIMEOUT)
             .orElseThrow(() -> new IOException("another process holds the lock; try again"))) {
+      FileFingerprint reported = version;
       DrainedServices present = changed().orElse(known);
+      version = reported; // If the write fails, the caller has yet to learn of that content.
       DrainedServices next = change.apply(present);
       Map<String, String> times = new TreeMap<>();
       next.drains().forEach((entry, drain) -> times.put(entry, drain.since().toString()));
