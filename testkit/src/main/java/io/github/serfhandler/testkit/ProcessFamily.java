@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -48,7 +50,13 @@ public final class ProcessFamily {
               boolean hadEnded = killed.stream().allMatch(ProcessFamily::hasEnded);
               Set<ProcessHandle> found = members();
               found.removeAll(List.of(spared));
-              found.forEach(ProcessHandle::destroyForcibly);
+              // Parents go first, because a server such as nginx replaces a worker that has ended.
+              found.stream()
+                  .collect(
+                      Collectors.groupingBy(
+                          ProcessFamily::depth, TreeMap::new, Collectors.toList()))
+                  .forEach(
+                      (depth, generation) -> generation.forEach(ProcessHandle::destroyForcibly));
               killed.addAll(found);
               return hadEnded && found.isEmpty();
             });
@@ -63,6 +71,10 @@ public final class ProcessFamily {
         .filter(member -> !hasEnded(member))
         .forEach(members::add);
     return members;
+  }
+
+  private static int depth(ProcessHandle process) {
+    return process.parent().map(parent -> depth(parent) + 1).orElse(0);
   }
 
   private boolean isMarked(ProcessHandle process) {
