@@ -140,12 +140,9 @@ public final class KeyValues implements AutoCloseable {
                       .anyMatch(item -> item.pair().key().equals(one)),
               next);
     }
-    // The response to a prefix claims that no other keys exist.
-    boolean claimsAbsence = many || table.items(selection).isEmpty();
-    CompletableFuture<?> ready =
-        claimsAbsence ? next.thenCompose(unused -> writer.caughtUp(selection)) : next;
-    return ready.thenComposeAsync(
-        unused -> read(request, selection, sent, 0), many ? bulkReader : reader);
+    return next.thenComposeAsync(
+        unused -> read(request, selection, sent, 0, /* hasCaughtUp= */ false),
+        many ? bulkReader : reader);
   }
 
   /**
@@ -153,7 +150,7 @@ public final class KeyValues implements AutoCloseable {
    * used too.
    */
   private CompletionStage<ServerResponse> read(
-      ServerRequest request, KeySelection selection, long sent, int repeats) {
+      ServerRequest request, KeySelection selection, long sent, int repeats, boolean hasCaughtUp) {
     CompletableFuture<Boolean> current = view.current(selection);
     Executor executor = selection.isPrefix() ? bulkReader : reader;
     return current.thenComposeAsync(
@@ -161,13 +158,22 @@ public final class KeyValues implements AutoCloseable {
           if (!isCurrent && !request.query().containsKey("stale")) {
             throw KeyView.behind(selection);
           }
+          KeyTable table = view.table();
+          // The response to a prefix claims that no other keys exist.
+          if (!hasCaughtUp && (selection.isPrefix() || table.items(selection).isEmpty())) {
+            return writer
+                .caughtUp(selection)
+                .thenComposeAsync(
+                    unused -> read(request, selection, sent, repeats, /* hasCaughtUp= */ true),
+                    executor);
+          }
           try {
-            return CompletableFuture.completedFuture(answer(request, selection, sent));
+            return CompletableFuture.completedFuture(answer(request, selection, table, sent));
           } catch (ReplacedException e) {
             if (repeats == MAX_REPEATS) {
               throw new HttpException(500, String.valueOf(e.getMessage()));
             }
-            return read(request, selection, sent, repeats + 1);
+            return read(request, selection, sent, repeats + 1, hasCaughtUp);
           }
         },
         current.isDone() ? Runnable::run : executor);
@@ -180,10 +186,10 @@ public final class KeyValues implements AutoCloseable {
     }
   }
 
-  private ServerResponse answer(ServerRequest request, KeySelection selection, long sent) {
+  private ServerResponse answer(
+      ServerRequest request, KeySelection selection, KeyTable table, long sent) {
     String key = selection.name();
     boolean many = selection.isPrefix();
-    KeyTable table = view.table();
     List<Item> shown = table.items(selection);
     requireReadable(request.sender(), key, many, shown);
     Map<String, String> headers =

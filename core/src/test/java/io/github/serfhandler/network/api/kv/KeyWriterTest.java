@@ -188,6 +188,21 @@ class KeyWriterTest {
     assertThat(get("shop/db")).isEqualTo("{}");
   }
 
+  /** A deletion or a purge marker can arrive before the version that replaces it. */
+  @Test
+  void doesNotClaimTheAbsenceOfAKeyThatVanishesDuringTheRequest() throws Exception {
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    String path = "shop/db?wait=30s&index=" + modifyIndex("shop/db");
+    FutureTask<HttpResponse<String>> read = new FutureTask<>(() -> send("GET", path, ""));
+    new Thread(read).start();
+    await().until(() -> server.waiting() == 1);
+
+    catchUp = CompletableFuture.completedFuture(false);
+    store.apply(Update.ofDeletion(new Key("shop", "db"), 2), "event");
+
+    assertThat(read.get().statusCode()).isEqualTo(503);
+  }
+
   @Test
   void aPurgeDiscardsTheSavedHashesOfEarlierValues() throws Exception {
     store.applyAll(
