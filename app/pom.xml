@@ -92,6 +92,10 @@
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
             </manifest>
+            <manifestEntries>
+              <!-- For the class Descriptors. Unlike the JVM's option, this entry keeps the class archives valid. -->
+              <Add-Opens>java.base/java.io java.base/java.lang java.base/sun.nio.ch</Add-Opens>
+            </manifestEntries>
           </archive>
         </configuration>
       </plugin>

@@ -23,6 +23,7 @@ jobs:
           - part: seeds
           - part: serf
           - part: machines
+          - part: reboots
           - part: churn
           - part: shop
           - part: manual

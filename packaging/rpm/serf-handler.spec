@@ -8,6 +8,7 @@ AutoReqProv: no
 # Not every Java provides java-headless with its epoch, or at all.
 Requires: (java-headless >= 1:17 or java-17-headless or java-21-headless or java-25-headless or java-17 or java-21 or java-25)
 Requires: systemd
+Recommends: perl-interpreter
 Requires(pre): /usr/sbin/useradd
 
 %description
@@ -25,6 +26,7 @@ cp -a '%{staged}/.' '%{buildroot}'
 %config(noreplace) /etc/serf-handler/serf-handler.yml
 /usr/bin/serf-handler
 /usr/lib/systemd/system/serf-handler.service
+/usr/lib/systemd/system/serf-handler-leave.service
 /usr/libexec/serf-handler
 /usr/share/bash-completion/completions/serf-handler
 /usr/share/fish/vendor_completions.d/serf-handler.fish
@@ -62,7 +64,7 @@ fi
 
 %preun
 if [ "$1" = 0 ]; then
-  [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now serf-handler.service || :
+  [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now serf-handler.service serf-handler-leave.service || :
   # Else serf-handler status on other nodes would go on missing it here.
   /usr/libexec/serf-handler/scripts/runtime/local-serf tags -set serf_handler=removed -delete config_peer >/dev/null 2>&1 || :
   # systemd ignores the failure of a command that begins with "-".

@@ -76,6 +76,12 @@ part_machines() {
   wait
 }
 
+# reloads, restarts and reboots of installed machines, also while parts are missing, and the shop's maintenance window
+part_reboots() {
+  check life-cycle scripts/checks/check-life-cycle failures
+  check shop-window scripts/checks/check-shop window
+}
+
 # installed ephemeral machines, which are replaced under load
 part_churn() { check churn scripts/checks/check-churn all; }
 

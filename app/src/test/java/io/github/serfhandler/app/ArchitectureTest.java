@@ -127,7 +127,7 @@ class ArchitectureTest {
                   // Responses to queries, and status files
                   + "|BatchResponse|ConsumerReports|DownReasons|DrainAckQuery|ReachabilityQuery|Progress"
                   // The service record
-                  + "|RecordBuilder|DrainedServices.Drain|ServiceRegistration|NamedInstance)")
+                  + "|RecordBuilder|DrainedServices.Drain|DrainFile|ServiceRegistration|NamedInstance)")
           .should()
           .accessTargetWhere(
               targetOwner(type(LegacyReasons.class))

@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A missing node is reported for a week, provided that serf-handler has responded there before
  * and Serf is running there now. Otherwise it was probably decommissioned. A node that is alone
  * does not forget the others, because it needs their addresses to rejoin. If only serf-handler was
- * uninstalled, the node has the tag {@value #REMOVED_TAG}.
+ * uninstalled, the node has the tag {@value Node#STATE_TAG}.
  *
  * @param self the name of this node
  * @param address the address of this node. If both the name and the address change, the two fields
@@ -58,12 +59,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** The name of the file in which the known nodes are saved. */
   public static final String FILE = "nodes.json";
 
-  /**
-   * The tag that marks a node from which serf-handler was uninstalled. Its value is {@value
-   * #REMOVED}.
-   */
-  public static final String REMOVED_TAG = "serf_handler";
-
+  /** The value of {@link Node#STATE_TAG} on a node from which serf-handler was uninstalled. */
   private static final String REMOVED = "removed";
 
   /** No nodes. */
@@ -74,6 +70,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   /** The number of other nodes that are remembered, and whose status is queried. */
   public static final int MAX_NODES = 1000;
+
+  /** How long the daemon of a rebooting node may be silent while Serf lists the node as alive. */
+  private static final long REBOOT_MILLIS = Duration.ofMinutes(3).toMillis();
 
   private static final int MAX_PROBED = 20;
   private static final long MIN_REAP_MILLIS = Duration.ofHours(23).toMillis();
@@ -112,6 +111,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * @param port whether Serf is running on the node; only known for nodes that failed, left or are
    *     missing
    * @param isEphemeral whether the node is replaced instead of repaired
+   * @param rebootAt when the node announced its shutdown, or returned from it without a daemon, in
+   *     epoch milliseconds; 0 if it has not, or the daemon is back
    */
   public record Known(
       String address,
@@ -123,7 +124,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       Release release,
       long silentUntil,
       Port port,
-      boolean isEphemeral) {
+      boolean isEphemeral,
+      long rebootAt) {
     private static Known of(Node node, long now) {
       long failedAt = node.status() == MemberStatus.FAILED ? now : 0;
       return new Known(
@@ -136,7 +138,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           Release.UNKNOWN,
           0,
           Port.UNKNOWN,
-          node.isEphemeral());
+          node.isEphemeral(),
+          node.isShuttingDown() ? now : 0);
     }
 
     private boolean hasLeft() {
@@ -203,7 +206,20 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           runs ? release : Release.UNKNOWN,
           isSame ? silentUntil : 0,
           stays ? port : Port.UNKNOWN,
-          next.isEphemeral);
+          next.isEphemeral,
+          nextRebootAt(node, now));
+    }
+
+    /** The boot removes the announcement from the tags before the daemon adds its own. */
+    private long nextRebootAt(Node node, long now) {
+      if (rebootAt == 0) {
+        return node.isShuttingDown() ? now : 0;
+      } else if (node.isShuttingDown()) {
+        return rebootAt;
+      } else if (hasDaemonTag(node) || node.status() != MemberStatus.ALIVE) {
+        return 0;
+      }
+      return !isAlive() ? now : now - rebootAt < REBOOT_MILLIS ? rebootAt : 0;
     }
 
     private Known missing(MemberStatus last, long now) {
@@ -212,7 +228,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     private Known unlisted(MemberStatus last, long left, long failed) {
       return new Known(
-          address, last, false, left, failed, hasHandler, release, 0, port, isEphemeral);
+          address, last, false, left, failed, hasHandler, release, 0, port, isEphemeral, rebootAt);
     }
 
     /**
@@ -239,7 +255,17 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     /** Replaces what queries and probes have shown, as opposed to the member list. */
     private Known withFindings(boolean runs, Release shown, long until, Port found) {
       return new Known(
-          address, status, isListed, since, failedAt, runs, shown, until, found, isEphemeral);
+          address,
+          status,
+          isListed,
+          since,
+          failedAt,
+          runs,
+          shown,
+          until,
+          found,
+          isEphemeral,
+          rebootAt);
     }
 
     /** Returns whether the node is alive and has never responded to a query. */
@@ -251,6 +277,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       JsonObject.Builder json = JsonObject.builder();
       if (failedAt > 0) {
         json.put("failed_at", failedAt);
+      }
+      if (rebootAt > 0) {
+        json.put("reboot_at", rebootAt);
       }
       if (isEphemeral) {
         json.put("ephemeral", true);
@@ -281,7 +310,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
               .orElse(hasAnswered ? Release.UNCONFIRMED : Release.UNKNOWN),
           Json.number(json, "silent_until"),
           Port.UNKNOWN,
-          Json.isTrue(json, "ephemeral"));
+          Json.isTrue(json, "ephemeral"),
+          Json.number(json, "reboot_at"));
     }
 
     // Written out, because linking the generated methods would slow down each start.
@@ -298,7 +328,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
               && release.equals(that.release)
               && silentUntil == that.silentUntil
               && port.equals(that.port)
-              && isEphemeral == that.isEphemeral);
+              && isEphemeral == that.isEphemeral
+              && rebootAt == that.rebootAt);
     }
 
     @Override
@@ -407,7 +438,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return old == now
         || (old.name().equals(now.name())
             && isRemoved(old) == isRemoved(now)
-            && Known.of(old, 0).equals(Known.of(now, 0)));
+            && hasDaemonTag(old) == hasDaemonTag(now)
+            && Known.of(old, 1).equals(Known.of(now, 1)));
   }
 
   /**
@@ -438,12 +470,24 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   /** Returns whether a node's tags show that serf-handler was uninstalled there. */
   public static boolean isRemoved(Node node) {
-    return REMOVED.equals(node.tags().get(REMOVED_TAG));
+    return REMOVED.equals(node.tags().get(Node.STATE_TAG));
   }
 
   /** Returns whether a node's tags name a service record, which only a daemon sets. */
   static boolean hasRecordTag(Node node) {
     return node.tags().containsKey(Node.RECORD) && !isRemoved(node);
+  }
+
+  private static boolean hasDaemonTag(Node node) {
+    return hasRecordTag(node) || node.tags().containsKey(Publisher.PEER_TAG);
+  }
+
+  /** Returns whether a node is shutting down or booting, so that its daemon need not respond. */
+  public boolean isRebooting(String name, long now) {
+    Known known = nodes.get(name);
+    return known != null
+        && known.rebootAt > 0
+        && !Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(known.rebootAt + REBOOT_MILLIS - now));
   }
 
   /** Returns whether Serf lists a member as alive. */
@@ -535,6 +579,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** Returns whether no node is missing, in which case the state does not change with time. */
   public boolean isComplete() {
     return nodes.values().stream().allMatch(known -> known.since == 0);
+  }
+
+  /** Returns whether this node is alone, and has lost members that did not leave. */
+  public boolean awaitsRejoin() {
+    return !lost().isEmpty() && nodes.values().stream().noneMatch(Known::isAlive);
   }
 
   /** Returns whether the Serf agent has forgotten failed nodes because it was restarted. */

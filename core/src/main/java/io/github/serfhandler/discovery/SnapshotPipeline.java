@@ -277,6 +277,20 @@ public final class SnapshotPipeline {
     writeNow();
   }
 
+  /** Like {@link #flush}, but returns false instead if a change has yet to reach a snapshot. */
+  public boolean flushIfServed() {
+    boolean isServed = served().toCompletableFuture().isDone();
+    if (isServed) {
+      flush();
+    }
+    return isServed;
+  }
+
+  /** Returns whether the listeners have a snapshot of a Serf agent that still responds. */
+  public boolean isReachable() {
+    return isReachable;
+  }
+
   private void writeNow() {
     Pass pass;
     synchronized (this) {

@@ -13,7 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends heartbeats to systemd's watchdog. Thread-safe.
+ * Sends heartbeats to systemd's watchdog. Each one also reports that the daemon is ready, so a lost
+ * one cannot leave the unit starting. Thread-safe.
  *
  * <p>Java 17 cannot send to a Unix datagram socket, so a long-running {@code logger} of util-linux
  * sends one datagram for each line that this class writes to it. Its syslog tag holds the
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeartbeatSender implements AutoCloseable {
   private static final String HEARTBEAT = "WATCHDOG=1";
+  private static final String READY = "READY=1";
   private static final String TAG_START = "--tag=\n" + HEARTBEAT + "\n";
   private static final Duration NOTIFY_TIMEOUT = Duration.ofSeconds(15);
 
@@ -72,7 +74,7 @@ public final class HeartbeatSender implements AutoCloseable {
     }
     Program notify =
         new Program(
-            List.of("systemd-notify", timeout, HEARTBEAT),
+            List.of("systemd-notify", timeout, HEARTBEAT, READY),
             NOTIFY_TIMEOUT,
             Map.of("NOTIFY_SOCKET", socket),
             Optional.of(Path.of("/")));
@@ -85,7 +87,7 @@ public final class HeartbeatSender implements AutoCloseable {
     if (!socket.startsWith("/")) {
       return false;
     }
-    String tag = TAG_START + timeout + "\nX_SENDER=serf-handler";
+    String tag = TAG_START + timeout + "\n" + READY + "\nX_SENDER=serf-handler";
     ProcessBuilder builder =
         new ProcessBuilder("logger", "--udp", "--socket=" + socket, "--socket-errors=on", tag)
             .directory(new File("/"))

@@ -28,6 +28,21 @@ public final class SelfRestart {
     return !programs.isEmpty() && programs.stream().allMatch(SelfRestart::isRestarting);
   }
 
+  /**
+   * Returns whether a descendant of this process may be waiting for systemd's reload of this
+   * process, which must then not wait for that descendant.
+   *
+   * @param includesOtherUnits whether any {@code systemctl} counts. The job of a unit that is
+   *     ordered after serf-handler waits for the reload
+   */
+  public static boolean mayAwaitReload(boolean includesOtherUnits) {
+    return ProcessHandle.current()
+        .descendants()
+        .map(process -> process.info().commandLine().orElse(""))
+        .filter(line -> line.matches("(\\S*/)?systemctl .*"))
+        .anyMatch(line -> includesOtherUnits || line.contains(" " + SERVICE));
+  }
+
   /** Returns whether a process or one of its descendants is restarting or stopping serf-handler. */
   static boolean isRestarting(ProcessHandle program) {
     return Stream.concat(Stream.of(program), program.descendants()).anyMatch(SelfRestart::restarts);

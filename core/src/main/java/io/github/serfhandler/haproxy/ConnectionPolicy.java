@@ -90,7 +90,7 @@ final class ConnectionPolicy {
     ServiceRegistration source = instance.source();
     Reason reason = source.decodedReason();
     return source.isInMaintenance()
-        || reason.code() == Reason.Code.DRAINED
+        || reason.isDrain()
         || (source.down() && reason.isEmpty() && deadlines.containsKey(Target.of(instance)));
   }
 

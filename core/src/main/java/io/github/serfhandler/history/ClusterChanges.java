@@ -265,7 +265,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
     boolean failsOpen = isIn && service.down();
     String cause =
         switch (reason.code()) {
-          case DRAINED, AWAITING_CHECK -> reason.text();
+          case DRAINED, SHUTDOWN, AWAITING_CHECK -> reason.text();
           default ->
               reason.equals(Reason.NONE) || reason.code() == Reason.Code.SET_BY_HAND
                   ? "tag"

@@ -5,6 +5,7 @@ import io.github.serfhandler.util.IpNetwork;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.http.HttpFields;
@@ -48,23 +49,32 @@ public final class AccessPolicy {
    */
   public record Rejection(InetAddress client, String path, boolean isLostChange, String reason) {}
 
-  private final boolean hasToken;
+  private volatile @Nullable ApiToken token;
   private volatile boolean isRestricted;
   private volatile boolean isDevelopment;
   private volatile boolean admitsLocalClients;
   private volatile List<IpNetwork> networks = List.of();
   private volatile Consumer<Rejection> listener = rejection -> {};
 
-  AccessPolicy(boolean hasToken) {
-    this.hasToken = hasToken;
+  /** Sets the token. The same text keeps its challenge, which open dashboards use. */
+  void token(Optional<String> text) {
+    ApiToken current = token;
+    if (current == null || !text.filter(current::is).isPresent()) {
+      token = text.map(ApiToken::new).orElse(null);
+    }
+  }
+
+  /** Returns the token; null if none is required. */
+  @Nullable ApiToken token() {
+    return token;
   }
 
   void requireTokenForOthers() {
     isRestricted = !isDevelopment;
   }
 
-  void admitLocalClients() {
-    admitsLocalClients = true;
+  void admitLocalClients(boolean isAdmitted) {
+    admitsLocalClients = isAdmitted;
   }
 
   void openForDevelopment() {
@@ -82,12 +92,12 @@ public final class AccessPolicy {
 
   /** Returns whether the port may be opened only on loopback. */
   boolean requiresLoopback() {
-    return isRestricted && !hasToken && networks.isEmpty();
+    return isRestricted && token == null && networks.isEmpty();
   }
 
   /** Rejects a request at the Unix socket that lacks the token. No web page can send one there. */
   void checkSocket(Scope scope, Sender sender) {
-    if (hasToken && !admitsLocalClients && !sender.allowed() && scope != Scope.OPEN) {
+    if (token != null && !admitsLocalClients && !sender.allowed() && scope != Scope.OPEN) {
       throw new HttpException(403, tokenRequired());
     }
   }
@@ -104,6 +114,7 @@ public final class AccessPolicy {
 
   /** Returns why a request is rejected; null if it is allowed. */
   private @Nullable String reason(Request request, Scope scope, Sender sender, InetAddress client) {
+    boolean hasToken = token != null;
     boolean isLocal = isDevelopment || isOnThisMachine(request, client);
     if (scope == Scope.REGISTRATION && !isLocal && !isListed(client)) {
       return "only clients on loopback, at api.socket or in api.client_networks can register; add the client to api.client_networks, and send the API token";
@@ -123,7 +134,7 @@ public final class AccessPolicy {
   }
 
   private String tokenRequired() {
-    return hasToken
+    return token != null
         ? "this request requires the API token in the X-Consul-Token header"
         : "other machines need an API token for this request; set api.token_file, and send the token in the X-Consul-Token header";
   }

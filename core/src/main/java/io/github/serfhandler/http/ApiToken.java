@@ -61,6 +61,10 @@ final class ApiToken {
     this.challenge = HexFormat.of().formatHex(random);
   }
 
+  boolean is(String text) {
+    return MessageDigest.isEqual(text.getBytes(UTF_8), token);
+  }
+
   String challenge() {
     return challenge;
   }
@@ -76,7 +80,7 @@ final class ApiToken {
     if (sent == null && query.containsKey("token")) {
       sent = query.get("token").get(0);
     }
-    return sent != null && MessageDigest.isEqual(sent.getBytes(UTF_8), token);
+    return sent != null && is(sent);
   }
 
   private static @Nullable String sentProof(Request request) {

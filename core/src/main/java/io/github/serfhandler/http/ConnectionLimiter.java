@@ -60,6 +60,10 @@ final class ConnectionLimiter implements SelectorManager.AcceptListener {
     connector.addBean(this);
   }
 
+  void remove(ServerConnector connector) {
+    connectors.remove(connector);
+  }
+
   /** Runs on the only thread that accepts connections. */
   @Override
   public synchronized void onAccepting(SelectableChannel channel) {

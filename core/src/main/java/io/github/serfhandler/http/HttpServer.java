@@ -1,5 +1,6 @@
 package io.github.serfhandler.http;
 
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.http.AccessPolicy.Rejection;
 import io.github.serfhandler.http.AccessPolicy.Scope;
 import io.github.serfhandler.http.RequestDispatcher.Route;
@@ -16,14 +17,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.http.HttpCompliance;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.DetectorConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -40,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every request passes the same checks before it reaches a handler: the size of its headers and
  * body, and the {@link AccessPolicy}. Long-polling requests hold no thread.
+ *
+ * <p>The access rules and the routes can be replaced while the server runs, and each listener stays
+ * open until its own address changes.
  */
 public final class HttpServer implements AutoCloseable {
 
@@ -70,6 +78,11 @@ public final class HttpServer implements AutoCloseable {
   private static final int MIN_THREADS = SOCKET_THREADS + 1;
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
+
+  /** How long {@link #finish} lets a connection be idle, in which its request may still arrive. */
+  private static final Duration LAST_IDLE_TIMEOUT = Duration.ofMillis(100);
+
+  private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(1);
 
   /**
    * The settings of a server. Immutable.
@@ -108,9 +121,10 @@ public final class HttpServer implements AutoCloseable {
   private final HttpConfiguration http = new HttpConfiguration();
   private final ConnectionLimiter limiter;
   final RequestDispatcher dispatcher;
-  private final ServerConnector port;
-  private volatile @Nullable InetAddress address;
-  private @Nullable SocketConnector socket;
+  private SocketStore sockets = new SocketStore();
+  private volatile @Nullable ServerConnector port;
+  private volatile @Nullable InetSocketAddress address;
+  private volatile @Nullable SocketConnector socket;
   private SslContextFactory.@Nullable Server tls;
 
   private final AccessPolicy access;
@@ -129,7 +143,8 @@ public final class HttpServer implements AutoCloseable {
   HttpServer(Options options, long memory, System.Logger log) {
     this.options = options;
     this.log = log;
-    this.access = new AccessPolicy(options.token().isPresent());
+    this.access = new AccessPolicy();
+    access.token(options.token());
     this.maxConnections = OpenFiles.connections(options.maxConnections(), 2);
     this.waiting = new LongPolls(maxConnections * WAITING_SHARE / ALL_SHARES);
     this.limiter = new ConnectionLimiter(maxConnections);
@@ -155,18 +170,6 @@ public final class HttpServer implements AutoCloseable {
             UriCompliance.Violation.AMBIGUOUS_EMPTY_SEGMENT,
             UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
             UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING));
-    ConnectionFactory plain = new HttpConnectionFactory(http);
-    ConnectionFactory[] protocols = {plain};
-    if (options.tls().isPresent()) {
-      tls = new SslContextFactory.Server();
-      tls.setSslContext(options.tls().get());
-      // Clients that use plain HTTP get a readable error.
-      ConnectionFactory detector =
-          new DetectorConnectionFactory(new SslConnectionFactory(tls, plain.getProtocol()));
-      protocols = new ConnectionFactory[] {detector, plain};
-    }
-    port = new ServerConnector(server, null, null, server.getByteBufferPool(), 1, 1, protocols);
-    prepare(port);
     server.setErrorHandler(dispatcher.new PlainErrors());
     server.setHandler(dispatcher);
   }
@@ -174,17 +177,34 @@ public final class HttpServer implements AutoCloseable {
   private void prepare(ServerConnector connector) {
     connector.setAcceptQueueSize(Math.max(MIN_ACCEPT_QUEUE, maxConnections));
     connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
+    connector.setShutdownIdleTimeout(LAST_IDLE_TIMEOUT.toMillis());
     limiter.add(connector);
   }
 
+  /** Sets where the listening sockets come from. Call it before opening any. */
+  public void use(SocketStore store) {
+    sockets = store;
+  }
+
   /**
-   * Adds a Unix socket, which {@link #openSocket} opens. Every local user can connect, and the
-   * server identifies the user.
+   * Sets the Unix socket, which {@link #openSocket} opens, and closes one with another path. Every
+   * local user can connect, and the server identifies the user.
    *
    * @param allowed the users who may change this node without a token, in addition to root and the
    *     user of this process: user names or UIDs, and group names or GIDs prefixed with {@code %}
    */
-  public HttpServer socket(Path path, List<String> allowed) {
+  public synchronized HttpServer socket(Path path, List<String> allowed) {
+    SocketConnector current = socket;
+    if (current == null || !current.path.equals(path)) {
+      closeSocket();
+      current = newSocket(path);
+    }
+    current.users = new SocketUsers(allowed);
+    socket = current;
+    return this;
+  }
+
+  private SocketConnector newSocket(Path path) {
     threads.setMaxThreads(MAX_THREADS + SOCKET_THREADS);
     threads.setMinThreads(MIN_THREADS + SOCKET_THREADS);
     HttpConfiguration local = new HttpConfiguration(http);
@@ -193,14 +213,9 @@ public final class HttpServer implements AutoCloseable {
         http.getHttpCompliance().with("any host", HttpCompliance.Violation.UNSAFE_HOST_HEADER));
     SocketConnector added =
         new SocketConnector(
-            server,
-            server.getByteBufferPool(),
-            new HttpConnectionFactory(local),
-            path,
-            new SocketUsers(allowed));
+            server, server.getByteBufferPool(), new HttpConnectionFactory(local), path, sockets);
     prepare(added);
-    socket = added;
-    return this;
+    return added;
   }
 
   /**
@@ -259,12 +274,28 @@ public final class HttpServer implements AutoCloseable {
     access.requireTokenForOthers();
   }
 
-  /** Lets clients on this machine do without the token what they could do if none were set. */
-  public void admitLocalClients() {
-    access.admitLocalClients();
+  /**
+   * Replaces the token.
+   *
+   * @param admitsLocalClients whether clients on this machine may do without the token what they
+   *     could do if none were set
+   */
+  public void token(Optional<String> token, boolean admitsLocalClients) {
+    access.token(token);
+    access.admitLocalClients(admitsLocalClients);
   }
 
-  /** Sets the client networks of the {@link AccessPolicy}. Call it before {@link #start}. */
+  /** Lets new requests wait until {@code opening} completes normally. */
+  public void holdRequests(CompletableFuture<?> opening) {
+    dispatcher.opening = opening;
+  }
+
+  /** Removes all routes. Call {@link #holdRequests} first. */
+  public void clearRoutes() {
+    dispatcher.routes.clear();
+  }
+
+  /** Sets the client networks of the {@link AccessPolicy}. */
   public void clientNetworks(List<IpNetwork> networks, Consumer<Rejection> onRejection) {
     access.clientNetworks(networks, onRejection);
   }
@@ -277,25 +308,84 @@ public final class HttpServer implements AutoCloseable {
     access.openForDevelopment();
   }
 
+  /** Opens the port of the {@link Options}; see {@link #listen}. */
+  public void start() throws IOException {
+    listen(Objects.requireNonNull(options.address()), options.tls());
+  }
+
   /**
-   * Opens the port. May be called again after a failure.
+   * Opens a port instead of the current one, unless both have the same address and protocol. May be
+   * called again after a failure.
    *
+   * @param certificate empty for plain HTTP
    * @throws IOException if the server cannot listen on the address
    */
-  public void start() throws IOException {
-    InetSocketAddress given = Objects.requireNonNull(options.address());
+  public synchronized void listen(InetSocketAddress given, Optional<SSLContext> certificate)
+      throws IOException {
     InetAddress found =
         given.isUnresolved() ? InetAddress.getByName(given.getHostString()) : given.getAddress();
+    InetSocketAddress wanted = new InetSocketAddress(found, given.getPort());
     if (access.requiresLoopback() && !found.isLoopbackAddress()) {
+      closePort();
       throw new IOException(
           "other machines can reach "
               + found.getHostAddress()
               + ", so the API needs a token; set api.token_file or api.client_networks");
     }
-    address = found;
-    port.setHost(found.getHostAddress());
-    port.setPort(given.getPort());
-    open(port);
+    if (port != null && wanted.equals(address) && certificate.isPresent() == (tls != null)) {
+      certificate.ifPresent(this::renewCertificate);
+      return;
+    }
+    closePort();
+    ServerConnector added =
+        new ServerConnector(
+            server, null, null, server.getByteBufferPool(), 1, 1, protocols(certificate));
+    prepare(added);
+    port = added;
+    try {
+      added.open(sockets.tcp(wanted, added.getAcceptQueueSize()));
+      open(added);
+    } catch (IOException | RuntimeException e) {
+      closePort();
+      throw e;
+    }
+    address = new InetSocketAddress(found, added.getLocalPort());
+  }
+
+  private ConnectionFactory[] protocols(Optional<SSLContext> certificate) {
+    ConnectionFactory plain = new HttpConnectionFactory(http);
+    dispatcher.requiresTls = certificate.isPresent();
+    if (certificate.isEmpty()) {
+      tls = null;
+      return new ConnectionFactory[] {plain};
+    }
+    tls = new SslContextFactory.Server();
+    tls.setSslContext(certificate.get());
+    // Clients that use plain HTTP get a readable error.
+    ConnectionFactory detector =
+        new DetectorConnectionFactory(new SslConnectionFactory(tls, plain.getProtocol()));
+    return new ConnectionFactory[] {detector, plain};
+  }
+
+  /** Closes the port and its connections, if it is open. */
+  public synchronized void closePort() {
+    remove(port);
+    port = null;
+  }
+
+  /** Closes the Unix socket and its connections, if there is one. */
+  public synchronized void closeSocket() {
+    remove(socket);
+    socket = null;
+  }
+
+  private void remove(@Nullable ServerConnector connector) {
+    if (connector != null) {
+      LifeCycle.stop(connector);
+      connector.close();
+      server.removeConnector(connector);
+      limiter.remove(connector);
+    }
   }
 
   /**
@@ -308,6 +398,9 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private synchronized void open(ServerConnector connector) throws IOException {
+    if (connector.isRunning()) {
+      return;
+    }
     try {
       server.start();
       connector.start();
@@ -337,7 +430,7 @@ public final class HttpServer implements AutoCloseable {
 
   /** Returns the address of the port, once it is open. */
   public InetSocketAddress address() {
-    return new InetSocketAddress(address, port.getLocalPort());
+    return Objects.requireNonNull(address);
   }
 
   /** Returns whether there is a Unix socket. */
@@ -349,7 +442,7 @@ public final class HttpServer implements AutoCloseable {
    * Returns whether requests need a token. Without one, every user of this machine can send them.
    */
   public boolean requiresToken() {
-    return options.token().isPresent();
+    return access.token() != null;
   }
 
   /** Returns the number of long-polling requests. */
@@ -360,6 +453,23 @@ public final class HttpServer implements AutoCloseable {
   /** Returns the number of requests so far, including rejected ones. */
   public long requests() {
     return dispatcher.requests.get();
+  }
+
+  /**
+   * Stops accepting connections, and briefly waits for those that are open.
+   *
+   * @param wake ends the long-polling requests with a regular response
+   */
+  public void finish(Runnable wake) {
+    CompletableFuture<?>[] ends =
+        Stream.of(server.getConnectors())
+            .map(Connector::shutdown)
+            .toArray(CompletableFuture[]::new);
+    wake.run();
+    CompletableFuture.allOf(ends)
+        .completeOnTimeout(null, FINISH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionally(ignored -> null)
+        .join();
   }
 
   /** Closes the port, the socket and all connections. Idempotent. */

@@ -72,7 +72,6 @@ final class RequestDispatcher extends Handler.Abstract {
   private final LongPolls waiting;
   private final ConnectionLimiter limiter;
   private final System.Logger log;
-  private final @Nullable ApiToken token;
   final SlowClients sending;
   final SlowClients reading;
 
@@ -82,6 +81,12 @@ final class RequestDispatcher extends Handler.Abstract {
 
   /** Whether the server is shutting down, so that no request may wait any longer. */
   private volatile boolean closing;
+
+  /** Whether the TCP port rejects plain HTTP. */
+  volatile boolean requiresTls;
+
+  /** New requests wait until this completes. */
+  volatile CompletableFuture<?> opening = CompletableFuture.completedFuture(null);
 
   /** Creates a dispatcher whose buffers are limited to a fraction of {@code memory}, in bytes. */
   RequestDispatcher(
@@ -96,7 +101,6 @@ final class RequestDispatcher extends Handler.Abstract {
     this.waiting = waiting;
     this.limiter = limiter;
     this.log = log;
-    this.token = options.token().map(ApiToken::new).orElse(null);
     this.sending = new SlowClients(Math.max(memory / 16, options.maxBodyBytes()));
     this.reading = new SlowClients(memory / 8);
   }
@@ -136,7 +140,10 @@ final class RequestDispatcher extends Handler.Abstract {
 
   private CompletableFuture<ServerResponse> answerOrError(Request request) {
     try {
-      return answer(request);
+      CompletableFuture<?> gate = opening;
+      return gate.isDone()
+          ? answer(request)
+          : gate.thenComposeAsync(opened -> answer(request), request.getContext());
       // OutOfMemoryError is also thrown if a handler cannot start a thread.
     } catch (RuntimeException | OutOfMemoryError e) {
       return CompletableFuture.failedFuture(e);
@@ -170,36 +177,49 @@ final class RequestDispatcher extends Handler.Abstract {
       return CompletableFuture.completedFuture(redirect(request, canonicalPath));
     }
     Route route = route(request.getMethod(), path);
-    Sender sender = sender(request, query);
+    Sender sender = authorize(request, route, path, query);
     InetAddress client = client(request);
-    AccessPolicy.rejectCrossSite(
-        request.getHeaders(), route.scope() == Scope.OPEN && path.endsWith(".js"));
-    if (connection(request) instanceof SocketConnector.Connection) {
-      access.checkSocket(route.scope(), sender);
-    } else if (options.tls().isPresent() && !request.isSecure()) {
-      throw new HttpException(400, "this port requires https");
-    } else {
-      access.checkPort(request, route.scope(), sender, client);
-    }
     String method = request.getMethod();
+    boolean isRead = method.equals("GET") || method.equals("HEAD");
     CompletableFuture<byte[]> received =
-        method.equals("GET") || method.equals("HEAD")
+        isRead
             ? CompletableFuture.completedFuture(new byte[0])
             : body(request, route.maxBodyBytes());
     HttpFields headers = request.getHeaders();
     AbstractEndPoint connection = connection(request);
-    return received.thenCompose(
-        body -> {
-          limiter.active.add(connection);
-          return CompletableFuture.completedFuture(
-                  new ServerRequest(path, query, body, client, sender, waiting, headers::get))
-              .thenCompose(route.handler()::handle)
-              .whenComplete(
-                  (answer, error) -> {
-                    connection.notIdle();
-                    limiter.active.remove(connection);
-                  });
-        });
+    CompletableFuture<ServerResponse> response =
+        received.thenCompose(
+            body -> {
+              limiter.active.add(connection);
+              return CompletableFuture.completedFuture(
+                      new ServerRequest(path, query, body, client, sender, waiting, headers::get))
+                  .thenCompose(route.handler()::handle)
+                  .whenComplete(
+                      (answer, error) -> {
+                        connection.notIdle();
+                        limiter.active.remove(connection);
+                      });
+            });
+    // A reload may revoke the access of a blocking query.
+    return isRead && !response.isDone()
+        ? response.whenComplete((answer, error) -> authorize(request, route, path, query))
+        : response;
+  }
+
+  /** Returns the sender of a request, and rejects the request unless it may use the route. */
+  private Sender authorize(
+      Request request, Route route, String path, Map<String, List<String>> query) {
+    Sender sender = sender(request, query);
+    AccessPolicy.rejectCrossSite(
+        request.getHeaders(), route.scope() == Scope.OPEN && path.endsWith(".js"));
+    if (connection(request) instanceof SocketConnector.Connection) {
+      access.checkSocket(route.scope(), sender);
+    } else if (requiresTls && !request.isSecure()) {
+      throw new HttpException(400, "this port requires https");
+    } else {
+      access.checkPort(request, route.scope(), sender, client(request));
+    }
+    return sender;
   }
 
   /**
@@ -222,6 +242,7 @@ final class RequestDispatcher extends Handler.Abstract {
         connection(request) instanceof SocketConnector.Connection local
             ? local.sender()
             : Sender.UNKNOWN;
+    ApiToken token = access.token();
     return !sender.trusted()
             && (token == null ? access.isDevelopment() : token.authenticates(request, query))
         ? sender.withToken()
@@ -340,6 +361,7 @@ final class RequestDispatcher extends Handler.Abstract {
               Supplier<String> current = currentHeaders.get(name);
               headers.put(new HttpField(name, current == null ? value : current.get()));
             });
+    ApiToken token = access.token();
     if (token != null) {
       token
           .responseHeaders(request)
@@ -392,6 +414,7 @@ final class RequestDispatcher extends Handler.Abstract {
     if (cause instanceof HttpException rejected) {
       ServerResponse answer =
           ServerResponse.text(rejected.status(), String.valueOf(rejected.getMessage()));
+      ApiToken token = access.token();
       return token == null || rejected.status() != 403
           ? answer
           : answer.with(

@@ -1,5 +1,6 @@
 package io.github.serfhandler.http;
 
+import io.github.serfhandler.exec.SocketStore;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
@@ -14,6 +15,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
@@ -29,14 +32,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stale socket left by a crashed process is replaced. The socket of a running process, or any
  * other kind of file at the path, is not. On close, the socket file is removed unless another
- * process has replaced it.
+ * process has replaced it, or the next one inherits the socket.
  */
 final class SocketConnector extends ServerConnector {
   private static final int TYPE = 0170000;
   private static final int SOCKET = 0140000;
 
-  private final Path path;
-  private final SocketUsers users;
+  final Path path;
+  private final SocketStore sockets;
+  volatile SocketUsers users = new SocketUsers(List.of());
   private volatile @Nullable ServerSocketChannel listening;
   private @Nullable Object file;
 
@@ -45,10 +49,10 @@ final class SocketConnector extends ServerConnector {
       ByteBufferPool buffers,
       ConnectionFactory protocol,
       Path path,
-      SocketUsers users) {
+      SocketStore sockets) {
     super(server, null, null, buffers, 1, 1, protocol);
     this.path = path;
-    this.users = users;
+    this.sockets = sockets;
   }
 
   @Override
@@ -56,11 +60,16 @@ final class SocketConnector extends ServerConnector {
     if (isOpen()) {
       return;
     }
-    createFolder();
-    removeStaleSocket();
-    ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    UnixDomainSocketAddress address = UnixDomainSocketAddress.of(path);
+    // Someone may have removed the file of an inherited socket.
+    ServerSocketChannel channel =
+        Files.exists(path) ? sockets.take(ServerSocketChannel.class, address).orElse(null) : null;
+    if (channel == null) {
+      createFolder();
+      removeStaleSocket();
+      channel = sockets.unix(address, getAcceptQueueSize());
+    }
     try {
-      channel.bind(UnixDomainSocketAddress.of(path), getAcceptQueueSize());
       Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-rw-rw-"));
       file = file();
       listening = channel;
@@ -139,7 +148,7 @@ final class SocketConnector extends ServerConnector {
     listening = null;
     if (channel != null) {
       try {
-        if (file().equals(file)) {
+        if (!sockets.isHandedOver() && file().equals(file)) {
           Files.delete(path);
         }
       } catch (IOException e) {
@@ -159,23 +168,22 @@ final class SocketConnector extends ServerConnector {
 
   /** A connection that can identify its peer's user. */
   final class Connection extends SocketChannelEndPoint {
-    private volatile @Nullable Sender sender;
+    private volatile Map.@Nullable Entry<SocketUsers, Sender> sender;
 
     private Connection(
         SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
       super(channel, selector, key, scheduler);
     }
 
-    /**
-     * Returns the identity of the peer, which is determined at the first request and then cached.
-     */
+    /** Returns the identity of the peer, which is cached until the allowed users are replaced. */
     Sender sender() {
-      Sender known = sender;
-      if (known == null) {
-        known = users.sender(getChannel());
+      Map.Entry<SocketUsers, Sender> known = sender;
+      SocketUsers current = users;
+      if (known == null || !known.getKey().equals(current)) {
+        known = Map.entry(current, current.sender(getChannel()));
         sender = known;
       }
-      return known;
+      return known.getValue();
     }
   }
 }

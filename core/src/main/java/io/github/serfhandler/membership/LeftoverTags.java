@@ -4,7 +4,6 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.TagChange;
-import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.sync.PeerPortTag;
 import io.github.serfhandler.discovery.PassResult;
@@ -15,8 +14,8 @@ import java.time.Duration;
 
 /**
  * Deletes, once, the Serf tags of an earlier process that no longer apply: the mark of an
- * uninstalled package, and a peer port that nothing serves. Confined to the thread that writes the
- * files.
+ * uninstalled package or of a shutdown, and a peer port that nothing serves. Confined to the thread
+ * that writes the files.
  */
 public final class LeftoverTags implements SnapshotListener {
   private static final Duration RETRY = Duration.ofSeconds(3);
@@ -44,8 +43,8 @@ public final class LeftoverTags implements SnapshotListener {
       return;
     }
     try {
-      if (KnownNodes.isRemoved(self)) {
-        client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
+      if (self.tags().containsKey(Node.STATE_TAG)) {
+        client.setTags(TagChange.none().delete(Node.STATE_TAG));
       }
       if (!hasPeerPort
           && self.tags().containsKey(Publisher.PEER_TAG)

@@ -31,6 +31,8 @@ public record Reason(
   public enum Code {
     /** The service was drained at {@code since}; {@code detail} is the operator's note. */
     DRAINED,
+    /** The machine has been shutting down since {@code since}, which drains it until its boot. */
+    SHUTDOWN,
     /** Another program or a person has put the service into the Serf tag {@code down}. */
     SET_BY_HAND,
     /** The drain has ended, and the service returns when its next check passes. */
@@ -41,6 +43,8 @@ public record Reason(
     CHECK_FAILED,
     /** Like {@link #CHECK_FAILED}, but the port has only just closed, as it does in a restart. */
     PORT_CLOSED,
+    /** Like {@link #CHECK_FAILED}, but the service is new, and has not passed its checks yet. */
+    STARTING,
     /** The drained service {@code subject} stays in rotation because it fails open. */
     FAIL_OPEN,
     /** A consumer cannot reach the service {@code subject}, because of {@code cause}. */
@@ -91,10 +95,15 @@ public record Reason(
     return equals(NONE);
   }
 
+  /** Returns whether a user or the shutdown of the machine has drained a service. */
+  public boolean isDrain() {
+    return code == Code.DRAINED || code == Code.SHUTDOWN;
+  }
+
   /** Returns whether a service is out of rotation on purpose, or returns without help. */
   public boolean isPlanned() {
     return switch (code) {
-      case DRAINED, SET_BY_HAND, AWAITING_CHECK, RETURNING -> true;
+      case DRAINED, SHUTDOWN, SET_BY_HAND, AWAITING_CHECK, RETURNING -> true;
       default -> false;
     };
   }
@@ -113,11 +122,13 @@ public record Reason(
     String note = detail.isEmpty() ? "" : ": " + detail;
     return switch (code) {
       case DRAINED -> "drained since " + since + note;
+      case SHUTDOWN -> "drained since " + since + ", because the machine is shutting down";
       case SET_BY_HAND -> "added to the Serf tag down manually";
       case AWAITING_CHECK -> "undrained; waiting for a passing check";
       case RETURNING -> "its checks pass again; it returns to rotation within seconds";
       case CHECK_FAILED -> "check failed at " + since + note;
       case PORT_CLOSED -> "check failed at " + since + note + " (it may be restarting)";
+      case STARTING -> "check failed at " + since + note + " (it may be starting)";
       case FAIL_OPEN -> subject + " stays in rotation because no instance is healthy (fail-open)";
       case UNREACHABLE ->
           isConnecting()

@@ -48,13 +48,15 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   /**
    * Returns why an instance is out of service, or empty if its node gave no reason. The node's
    * response, which covers only the services in its Serf tags, takes precedence over its service
-   * record, unless both report a drain: the response may be truncated or have an earlier reason.
+   * record, unless both report a drain, or the response a start: it may be truncated or outdated.
    */
   public Optional<Reason> of(String product, String service, Instance instance) {
     Map<String, Reason> reasons = byNode.getOrDefault(instance.node(), Map.of());
     Reason recorded = instance.source().decodedReason();
     Reason answer = reasons.get(key(new ServiceRegistration(product, service, instance.port())));
-    return answer == null || (answer.code() == Code.DRAINED && recorded.code() == Code.DRAINED)
+    return answer == null
+            || (answer.isDrain() && recorded.isDrain())
+            || (answer.code() == Code.STARTING && !recorded.isEmpty())
         ? Optional.of(recorded).filter(reason -> !reason.isEmpty())
         : Optional.of(answer);
   }

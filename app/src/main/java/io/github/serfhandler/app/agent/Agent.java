@@ -169,6 +169,10 @@ final class Agent implements AutoCloseable {
     return Math.min(nextWrite, nextTask);
   }
 
+  Readiness readiness() {
+    return registry.readiness;
+  }
+
   /** See {@link StatusModule#hasNewKey}. */
   boolean hasNewKey() {
     return status.hasNewKey();

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -42,6 +43,7 @@ record ClusterModule(
             Daemon.LOG);
     registry.lifecycle.add(Part.CLUSTER, survey::close);
     registry.listen(Stage.CLUSTER, cluster, survey);
+    registry.readiness.await(Step.CLUSTER, () -> !cluster.known().awaitsRejoin());
     registry.inMemory.add("cluster problems", Registry.SPACING, cluster::evaluate);
     registry.onDisk.add(KnownNodes.FILE, Registry.SPACING, cluster.memory()::writeStatus);
   }

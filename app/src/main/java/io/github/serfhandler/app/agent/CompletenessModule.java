@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -32,6 +33,8 @@ record CompletenessModule(Context context, Supplier<Cause> cause) implements Age
     settings.value(SettingsTable.FILES_RENDER).forEach(file -> names.addAll(file.services()));
     RequiredServices required = new RequiredServices(names);
     registry.listen(Stage.COMPLETENESS, missing, required);
+    registry.readiness.await(
+        Step.CLUSTER, () -> missing.isComplete() || cause.get() == Cause.NOT_REQUESTED);
     registry.report("missing records", Duration.ZERO, missing::problems);
     registry.report("required services", context.timing().restartGrace(), required::problems);
   }

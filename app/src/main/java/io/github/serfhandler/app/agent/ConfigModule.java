@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Origin;
@@ -27,7 +28,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps this node's replica of the configuration, and synchronizes it with the other nodes. */
 final class ConfigModule implements AgentModule {
@@ -38,6 +41,7 @@ final class ConfigModule implements AgentModule {
 
   private final Context context;
   private final Settings settings;
+  private @Nullable CompletableFuture<Boolean> catchUp;
 
   /** Opens the peer port, and throws a {@link PeerException} if that fails. */
   ConfigModule(Context context, SerfHandlerProxy proxy, PeerMessages peers)
@@ -85,6 +89,7 @@ final class ConfigModule implements AgentModule {
             Factories.limits(settings),
             Factories.peerSecret(settings),
             leavesPeerPortToAgent() ? Optional.empty() : Factories.peerListen(settings)),
+        context.state().peerPort(),
         replica,
         context.state().configuration().index(settings),
         context.client(),
@@ -119,7 +124,13 @@ final class ConfigModule implements AgentModule {
           registry.listen(Stage.CONFIG_SYNC, running);
           registry.report("configuration", context.timing().retryGrace(), running::problems);
           registry.metrics.add(running::collect);
+          registry.readiness.await(Step.CLUSTER, () -> hasCaughtUp(running));
         });
+  }
+
+  private boolean hasCaughtUp(ConfigSync running) {
+    catchUp = catchUp == null ? running.caughtUp(product -> true) : catchUp;
+    return catchUp.isDone();
   }
 
   /**

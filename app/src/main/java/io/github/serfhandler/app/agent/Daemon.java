@@ -57,7 +57,8 @@ import org.jspecify.annotations.Nullable;
  * <p>On SIGHUP it reloads the settings and prepares the new work. If that fails, the old work
  * continues. Otherwise the old work stops once its handlers and programs have finished, and the new
  * work replaces it. The event stream stays open, so no event is lost. The same reload happens when
- * the Serf agent rejects the RPC key and the key file contains a new one.
+ * the Serf agent rejects the RPC key and the key file contains a new one. systemd learns of a start
+ * or a reload when its {@link Readiness} is reached.
  *
  * <p>On SIGTERM and SIGINT, handlers and programs get up to {@code handlers.timeout} to finish.
  * Everything else, including DNS and the API, keeps running meanwhile, so that the next process has
@@ -69,8 +70,11 @@ public final class Daemon {
   /** Polling interval while a shutdown waits for work to finish. */
   private static final Duration SHUTDOWN_POLL_INTERVAL = Duration.ofMillis(20);
 
-  /** Polling interval while a reload waits for work to finish. */
-  private static final Duration RELOAD_POLL_INTERVAL = Duration.ofMillis(100);
+  /** Polling interval while a reload waits for work to finish, or new work for its readiness. */
+  private static final Duration RELOAD_POLL_INTERVAL = Duration.ofMillis(50);
+
+  /** How long a reload waits for a {@code systemctl} that may be queued behind that reload. */
+  private static final long SYSTEMCTL_PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
 
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -79,6 +83,7 @@ public final class Daemon {
   private final Function<Settings, Workload> planner;
   private final Timing timing;
   private final DaemonState state;
+  private final ReloadReply reply = new ReloadReply(System.getenv());
 
   /** Registers the problems of the process with each agent. */
   private final AgentModule reports;
@@ -247,6 +252,7 @@ public final class Daemon {
           Part.PORTS,
           () -> {
             state.network().close();
+            state.peerPort().resume();
             state.services().close();
             state.cluster().close();
             state.history().close();
@@ -254,6 +260,9 @@ public final class Daemon {
       lifecycle.add(Part.DIRECTORY, this::unlock);
       lifecycle.add(Part.DIRECTORY, state.watchdog()::close);
       state.watchdog().start(System.getenv(), state.metrics()::heartbeat);
+      state.network().start(System.getenv());
+      state.peerPort().suspend();
+      reply.begin();
       checkKey(connection);
       Plan plan = new Plan(settings, work, connection, "");
       Settings before = null;
@@ -265,8 +274,8 @@ public final class Daemon {
           if (before == null) {
             throw e;
           }
-          settingsRejected(e);
           LOG.log(Level.ERROR, "cannot start with the new settings: " + oneLine(e));
+          settingsRejected(e);
           plan.work().close();
           plan =
               plan(before, plan, Workload::prepared, "the previous settings are in effect again");
@@ -276,6 +285,7 @@ public final class Daemon {
         Plan next;
         try (running) {
           next = runUntilReload(plan, running);
+          state.peerPort().suspend();
         }
         if (next == null) {
           running.reportStop();
@@ -325,6 +335,8 @@ public final class Daemon {
     if (old != null && old != lock) {
       old.close();
     }
+    state.peerPort().resume();
+    running.readiness().begin(/* isReload= */ !plan.note().isEmpty());
     if (!plan.note().isEmpty()) {
       LOG.log(Level.INFO, plan.note());
       state.history().add(Change.Kind.AGENT, "settings", plan.note());
@@ -345,8 +357,18 @@ public final class Daemon {
    */
   private @Nullable Plan runUntilReload(Plan plan, Agent running) throws InterruptedException {
     Plan next = null;
-    while (!stop.await(
-        next == null ? running.step() : shorter(running.step(), RELOAD_POLL_INTERVAL))) {
+    boolean isReady = false;
+    long requestedAt = 0;
+    while (true) {
+      Duration pause = running.step();
+      if (!isReady && next == null && running.readiness().isReached()) {
+        isReady = true;
+        state.watchdog().reportReady();
+        reply.send("applied");
+      }
+      if (stop.await(isReady && next == null ? pause : shorter(pause, RELOAD_POLL_INTERVAL))) {
+        break;
+      }
       boolean finishing = next != null;
       // Recreate the lock file, because other commands use it to find this process.
       if (lock != null && lock.isLost()) {
@@ -362,6 +384,7 @@ public final class Daemon {
                   "the configuration directory was removed; writing its files again");
         }
       } else if (!finishing && stop.takeReload()) {
+        reply.begin();
         next = reload(plan, "SIGHUP");
       } else if (!finishing && running.hasNewKey()) {
         next = reload(plan, "the RPC key has changed");
@@ -375,6 +398,14 @@ public final class Daemon {
           LOG.log(
               Level.INFO,
               "waiting for running handlers and reloads before applying the new settings");
+          requestedAt = scheduler.nanoTime();
+        }
+        if (reply.isAwaited()
+            && SelfRestart.mayAwaitReload(
+                scheduler.nanoTime() - requestedAt > SYSTEMCTL_PATIENCE_NANOS)) {
+          LOG.log(Level.INFO, "the new settings apply when the running systemctl has exited");
+          reply.begin();
+          reply.send("postponed");
         }
       }
     }
@@ -427,6 +458,7 @@ public final class Daemon {
   }
 
   private void settingsRejected(RuntimeException e) {
+    reply.send(ReloadReply.REJECTED);
     settingsProblems.set(
         List.of(
             Problem.critical(ProblemCode.SETTINGS_REJECTED, "the new settings are not in effect")

@@ -6,6 +6,7 @@ import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.config.sync.PeerPort;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.haproxy.ConnectionMonitor;
@@ -28,6 +29,7 @@ record DaemonState(
     Metrics metrics,
     LocalServices services,
     NetworkServices network,
+    PeerPort peerPort,
     LocalConfiguration configuration,
     ProblemList problems,
     ClusterMonitor cluster,
@@ -65,6 +67,7 @@ record DaemonState(
         metrics,
         services,
         network,
+        new PeerPort(network.sockets),
         configuration,
         problems,
         cluster,

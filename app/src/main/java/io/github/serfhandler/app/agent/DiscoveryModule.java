@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Workload.Mode;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
@@ -118,6 +119,8 @@ final class DiscoveryModule implements AgentModule {
     context.state().network().follow(pipeline::served, poller::silence);
     context.state().metrics().follow(poller::silence);
     registry.lifecycle.add(Part.DISCOVERY, this::stop);
+    registry.readiness.await(Step.SERF_AGENT, pipeline::isReachable);
+    registry.readiness.await(Step.SNAPSHOT, pipeline::flushIfServed);
     selection.start();
     registry.report("CPU time", context.timing().overloadGrace(), poller::problems);
     context.connection().onMemberEvent(this::pollSoon);

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Snapshot;
@@ -51,6 +52,7 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
           commands.close();
         });
     registry.listen(Stage.FILES, this);
+    registry.readiness.await(Step.FILES, files::areWritten);
     registry.report("managed files", context.timing().retryGrace(), files::problems);
     registry.reportFromDisk(
         "supervised programs", context.timing().retryGrace(), programs::problems);

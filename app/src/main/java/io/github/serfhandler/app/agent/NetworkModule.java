@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.agent.network.NetworkServices;
 import io.github.serfhandler.app.agent.network.NetworkServices.Backend;
@@ -63,6 +64,7 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
     registry.lifecycle.add(
         Part.API_WRITES, () -> network.attach(new Backend(status, statusFiles, Optional.empty())));
     network.apply(context.settings());
+    registry.readiness.await(Step.LISTENERS, network::isApplied);
     registry.listen(Stage.NETWORK, network);
     registry.userEvents.add(
         event -> {

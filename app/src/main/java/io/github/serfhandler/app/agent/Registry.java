@@ -47,6 +47,7 @@ final class Registry {
 
   private final Scheduler scheduler;
   final Lifecycle lifecycle = new Lifecycle();
+  final Readiness readiness;
 
   /** The sources of metrics, which any thread may call. */
   final List<Consumer<MetricSink>> metrics = new ArrayList<>();
@@ -71,6 +72,7 @@ final class Registry {
 
   Registry(Scheduler scheduler, Runnable wakeMain, Runnable wakeEvaluation) {
     this.scheduler = scheduler;
+    readiness = new Readiness(scheduler::nanoTime);
     onDisk = new Reactions(scheduler::nanoTime, ReactiveWorker.DELAY, wakeMain);
     inMemory = new Reactions(scheduler::nanoTime, ReactiveWorker.DELAY, wakeEvaluation);
   }

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Readiness.Step;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -16,8 +17,8 @@ final class ServiceModule implements AgentModule {
   ServiceModule(Context context) throws IOException {
     this.context = context;
     services = context.state().services();
+    boolean isFirst = !services.isOpen();
     services.open(context.store(), context.confDir());
-
     services.configure(context.settings().value(SettingsTable.SERVICES));
     monitor =
         new ServiceMonitor(
@@ -28,7 +29,9 @@ final class ServiceModule implements AgentModule {
             context.store(),
             context.confDir());
     services.saveInBackground();
-    services.drainer().endShutdown();
+    if (isFirst) {
+      services.drainer().endShutdown();
+    }
     if (context.settings().value(SettingsTable.WATCH_PORTS)) {
       monitor.watchPorts();
     }
@@ -38,6 +41,7 @@ final class ServiceModule implements AgentModule {
   public void register(Registry registry) {
     registry.lifecycle.add(Part.CHECKS, monitor::close);
     registry.listen(Stage.SERVICES, monitor);
+    registry.readiness.await(Step.SERVICES, monitor::isAnnounced);
     registry.report("services", context.timing().retryGrace(), monitor::problems);
     registry.reportFromDisk(
         "copy of the key", context.timing().retryGrace(), context.state().serfKey()::problems);

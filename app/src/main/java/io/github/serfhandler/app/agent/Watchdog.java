@@ -20,7 +20,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells systemd and {@code /health/live} that the daemon does not hang. Thread-safe.
+ * Tells systemd and {@code /health/live} that the daemon has started and does not hang.
+ * Thread-safe.
  *
  * <p>The daemon hangs if a step of a {@linkplain #watch watched task} has run for {@link #OVERDUE}.
  * A restart helps neither a daemon that waits for its disk nor one that waits for CPU time, and
@@ -52,6 +53,7 @@ final class Watchdog implements AutoCloseable {
   private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
 
   private volatile @Nullable HeartbeatSender sender;
+  private volatile boolean isReady;
 
   // Confined to the task that sends the heartbeats.
   private @Nullable Step logged;
@@ -98,12 +100,12 @@ final class Watchdog implements AutoCloseable {
   void start(Map<String, String> environment, Runnable heartbeat) {
     String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
     String micros = environment.getOrDefault("WATCHDOG_USEC", "");
-    boolean isRequested = !socket.isEmpty() && micros.matches("[1-9][0-9]{5,11}");
+    boolean isRequested = micros.matches("[1-9][0-9]{5,11}");
     long interval =
         Math.min(
             MAX_INTERVAL.toNanos(),
             isRequested ? Long.parseLong(micros) * 1000 / 3 : Long.MAX_VALUE);
-    HeartbeatSender systemd = new HeartbeatSender(socket, micros);
+    HeartbeatSender systemd = new HeartbeatSender(socket, isRequested ? micros : "0");
     sender = systemd;
     worker.start(
         () -> {
@@ -114,9 +116,16 @@ final class Watchdog implements AutoCloseable {
             return RETRY.toNanos();
           }
           heartbeat.run();
-          return !isRequested || notifySystemd(systemd) || !isArmed ? interval : RETRY.toNanos();
+          boolean isDone = socket.isEmpty() || !isReady || notifySystemd(systemd) || !isArmed;
+          return isDone ? interval : RETRY.toNanos();
         },
         Daemon.LOG);
+  }
+
+  /** Starts the heartbeats to systemd, each of which also says that the start is complete. */
+  void reportReady() {
+    isReady = true;
+    worker.signal();
   }
 
   /**

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -100,6 +101,15 @@ public final class NodeInstaller {
   /** Loads the settings of the service, without reading any secret. */
   public Settings settings() {
     return settings(List.of());
+  }
+
+  /** Loads the settings of the service with the RPC key, and ignores those that are invalid. */
+  public Settings validSettings() {
+    try {
+      return settings(List.of(SettingsTable.RPC_AUTH));
+    } catch (SettingsException e) {
+      return ofService(e.validSettings().orElseThrow(() -> e));
+    }
   }
 
   private Settings settings(List<Setting<?>> used) {

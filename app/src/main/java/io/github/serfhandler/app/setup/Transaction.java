@@ -223,16 +223,6 @@ public final class Transaction {
     }
   }
 
-  /**
-   * Starts a unit without waiting for those that it is ordered after, which may be waiting for this
-   * command during the boot.
-   */
-  void startAtOnce(String unit) throws IOException, InterruptedException {
-    if (!machine.isActive(unit)) {
-      control("start", unit, "--job-mode=ignore-dependencies");
-    }
-  }
-
   /** Makes a running unit read its files again. */
   public void reload(String unit) throws IOException, InterruptedException {
     control("reload", unit);

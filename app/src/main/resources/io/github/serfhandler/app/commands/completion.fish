@@ -44,7 +44,7 @@ complete -c serf-handler -n '__serf_handler_typed "invite"' -l host -x -d 'DNS n
 complete -c serf-handler -n '__serf_handler_typed "invite" "rotate-keys" "agent" "config resign" "doctor"' -l keyring-file -r -F -d 'keyring of the Serf agent; written by init and join'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a leave -d 'drains this machine and takes it out of the cluster'
 complete -c serf-handler -n '__serf_handler_typed "leave"' -l yes -d 'confirm that this machine is to leave the cluster'
-complete -c serf-handler -n '__serf_handler_typed "leave"' -l at-shutdown -d 'used by an ephemeral node; leaves until the next boot'
+complete -c serf-handler -n '__serf_handler_typed "leave"' -l at-shutdown -d 'used by a systemd unit; drains until the next boot'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a remove -d 'makes the cluster forget failed nodes'
 complete -c serf-handler -n '__serf_handler_typed "remove"' -l failed -d 'remove all failed nodes'
 complete -c serf-handler -n '__serf_handler_typed "remove"' -l force -d 'remove the nodes even if they may only be cut off'

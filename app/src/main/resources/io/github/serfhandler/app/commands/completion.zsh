@@ -67,7 +67,7 @@ _serf-handler() {
   [[ $command == ('leave') ]] &&
     flags+=('*--yes[confirm that this machine is to leave the cluster]')
   [[ $command == ('leave') ]] &&
-    flags+=('*--at-shutdown[used by an ephemeral node; leaves until the next boot]')
+    flags+=('*--at-shutdown[used by a systemd unit; drains until the next boot]')
   [[ $command == (''|'help') ]] &&
     choices+=('remove:makes the cluster forget failed nodes')
   [[ $command == ('remove') ]] &&

@@ -87,9 +87,11 @@ final class SettingsPage {
         ```
         systemctl reload serf-handler
         ```
-        This command checks the settings file and then sends SIGHUP to the daemon. If the file has an error, or the Serf agent rejects the RPC key, the previous settings stay in effect, the reload fails, and `journalctl -u serf-handler` shows the reason.
+        This command checks the settings file, sends SIGHUP to the daemon, and returns when DNS, the API and the files reflect the new settings. If the file has an error, or the Serf agent rejects the RPC key, the previous settings stay in effect, the reload fails, and `journalctl -u serf-handler` shows the reason.
 
-        On SIGHUP, `agent`, `render` and `watch` reread the settings, secrets, handler JARs, templates and schemas, and log the changed settings. Running handlers [finish first](handlers.md#stop-and-reload).
+        On SIGHUP, `agent`, `render` and `watch` reread the settings, secrets, handler JARs, templates and schemas, and log the changed settings. Running handlers [finish first](handlers.md#stop-and-reload), and so do the `reload` commands of files. Such a command may itself wait for systemd, so `systemctl reload` returns early if it has run any `systemctl` for 10 s, and at once if it reloads serf-handler. The settings then apply when the command has ended.
+
+        A listener stays open, with its connections and blocking queries, unless its address changes or it switches between HTTP and HTTPS. A change of `api.names`, `api.kv` or `conf_dir` ends blocking queries with a regular response. A blocking query whose token has been revoked gets status 403 instead of its next result.
 
         """);
     for (Setting<?> setting : SettingsTable.ALL) {

@@ -152,24 +152,24 @@ class FrozenNodeFilesTest {
   }
 
   @PerRelease(since = SEVENTH)
-  void keepsTheShutdownUnitOfAnEphemeralNode() throws Exception {
-    Machine unused = machineAfter("join-ephemeral");
-    Machine machine =
+  void keepsTheShutdownUnitOfAnEphemeralNodeUntilItLeaves() throws Exception {
+    Machine machine = machineAfter("join-ephemeral");
+    Path unit = machine.path("/etc/systemd/system/serf-handler-leave.service");
+    Optional<Problem> unused = prepare(machine, "eth0=192.0.2.4");
+    assertThat(unit).content().contains("serf-handler leave --at-shutdown");
+
+    Machine quiet =
         new Machine(
-            root,
-            /* isRoot= */ true,
-            argv ->
-                Machine.local()
-                    .programs()
-                    .run(List.of("echo", argv.contains("is-active") ? "active" : "enabled")));
+            root, /* isRoot= */ true, argv -> Machine.local().programs().run(List.of("true")));
     boolean hasChanges =
         Transaction.run(
-            machine,
+            quiet,
             "test",
-            /* isDryRun= */ true,
+            /* isDryRun= */ false,
             line -> {},
-            transaction -> ShutdownUnit.apply(machine, transaction, /* isWanted= */ true));
-    assertThat(hasChanges).isFalse();
+            transaction -> ShutdownUnit.remove(quiet, transaction));
+    assertThat(hasChanges).isTrue();
+    assertThat(unit).doesNotExist();
   }
 
   @Test

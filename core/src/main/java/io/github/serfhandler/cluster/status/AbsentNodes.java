@@ -17,17 +17,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Identifies failed or silent members whose absence is expected: renamed, drained and ephemeral
- * nodes. Stateless.
+ * nodes, and those that have announced their shutdown. Stateless.
  *
  * <p>Serf lists the former name of a renamed machine for a day, for a few seconds as alive and then
- * as failed. A machine that was drained before a reboot is listed as failed like any other.
+ * as failed. A machine that reboots is listed as failed like any other, but with its last tags.
  */
 public final class AbsentNodes {
-  /** How long a drained machine may stay down before a warning is reported. */
+  /** How long a machine may stay down for a reboot before a warning is reported. */
   private static final Duration MAX_REBOOT = Duration.ofMinutes(15);
 
   private AbsentNodes() {}
@@ -75,39 +77,39 @@ public final class AbsentNodes {
     return byAddress;
   }
 
-  /**
-   * Returns those of the given nodes that have services and last reported all of them as drained.
-   */
+  /** Returns those of the given nodes that have services, all of which an operator has drained. */
   static Set<String> drained(Catalog catalog, Set<String> names) {
     return names.stream()
         .filter(name -> catalog.node(name).filter(AbsentNodes::isDrained).isPresent())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
+  static boolean hasShutDown(Catalog catalog, String name) {
+    return catalog.node(name).filter(Node::isShuttingDown).isPresent();
+  }
+
   /**
-   * Returns a warning for the drained nodes that failed more than 15 minutes ago, and a note for
-   * the other drained nodes.
+   * Returns a warning for the drained or shut down nodes that failed more than 15 minutes ago, and
+   * notes for the others.
    *
    * @param now the current time in epoch milliseconds
    */
-  static List<Problem> ofDrained(Catalog catalog, Set<String> drained, KnownNodes known, long now) {
-    Set<String> recent = new TreeSet<>(drained);
+  static List<Problem> ofExpected(Catalog catalog, Set<String> absent, KnownNodes known, long now) {
+    Set<String> recent = new TreeSet<>(absent);
     recent.removeIf(
         name ->
             Reactions.isDue(
                 TimeUnit.NANOSECONDS.convert(
                     MAX_REBOOT.minus(known.failedFor(name, now)).plusMillis(1))));
-    Set<String> overdue = new TreeSet<>(drained);
+    Set<String> overdue = new TreeSet<>(absent);
     overdue.removeAll(recent);
-    List<Problem> problems = new ArrayList<>(note(recent));
+    List<Problem> problems = new ArrayList<>(notes(recent, name -> hasShutDown(catalog, name)));
     if (!overdue.isEmpty()) {
       problems.add(
           Problem.warning(
                   ProblemCode.DRAINED_NODE_OVERDUE,
-                  "drained node has been unavailable for more than "
-                      + MAX_REBOOT.toMinutes()
-                      + " minutes")
-              .because("the node has been unavailable for longer than a reboot should take")
+                  "node has been unavailable for more than " + MAX_REBOOT.toMinutes() + " minutes")
+              .because("it was shut down or drained, but a reboot should not take this long")
               .fix(
                   "start the machine; if it was removed permanently, run: serf-handler remove "
                       + ClusterStatus.name(overdue))
@@ -131,21 +133,28 @@ public final class AbsentNodes {
   private static String drainOf(Catalog catalog, String node) {
     return catalog
         .node(node)
+        .filter(AbsentNodes::isDrained)
         .map(one -> "; " + node + " is " + one.services().get(0).decodedReason().text())
         .orElse("");
   }
 
   /**
-   * Returns a note about drained nodes that have failed or do not respond; empty if there are none.
+   * Returns the notes about nodes that have failed or do not respond.
+   *
+   * @param hasShutDown whether a node has announced its shutdown; otherwise it was drained
    */
-  static List<Problem> note(Set<String> drained) {
-    return drained.isEmpty()
-        ? List.of()
-        : List.of(
+  static List<Problem> notes(Set<String> absent, Predicate<String> hasShutDown) {
+    return Stream.of(
+            Problem.note(ProblemCode.DRAINED_NODE_DOWN, "node is rebooting or switched off")
+                .because("it has announced its shutdown")
+                .fix("wait; its instances return to rotation when their checks pass after the boot")
+                .on(absent.stream().filter(hasShutDown).toList()),
             Problem.note(ProblemCode.DRAINED_NODE_DOWN, "drained node is unavailable")
                 .because("all its services were drained first, so it is probably rebooting")
                 .fix("if the drain outlasts the reboot, run on that node: serf-handler undrain")
-                .on(drained));
+                .on(absent.stream().filter(hasShutDown.negate()).toList()))
+        .filter(note -> !note.nodes().isEmpty())
+        .toList();
   }
 
   private static boolean isDrained(Node node) {

@@ -13,7 +13,6 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
@@ -41,8 +40,8 @@ import java.util.stream.Collectors;
  *
  * <p>A node that sees no other node reports only that, because its other observations follow from
  * it. A drained or standby instance is not a problem while other instances are in rotation. The
- * reboot of a drained node is only a note for the first 15 minutes, and the failure of an ephemeral
- * node is always a note.
+ * same applies to a new instance for two minutes. A node that has announced its shutdown, or was
+ * drained, is only a note for the first 15 minutes, and the failure of an ephemeral node always is.
  */
 public final class ClusterProblems {
   /** The problem text for a node that sees no other node although it has seen others before. */
@@ -97,6 +96,9 @@ public final class ClusterProblems {
     /** The alive nodes on which the port of the service has only just closed. */
     final Set<String> restarting = new TreeSet<>();
 
+    /** The alive nodes on which the service is new, and has not passed its checks yet. */
+    final Set<String> starting = new TreeSet<>();
+
     /** The container or ID to which the reason of a node applies; may be empty. */
     final Map<String, String> names = new TreeMap<>();
 
@@ -110,7 +112,7 @@ public final class ClusterProblems {
 
     /** Returns whether all instances that are down on alive nodes were drained. */
     boolean isDrained() {
-      return reasons.values().stream().allMatch(reason -> reason.code() == Code.DRAINED);
+      return reasons.values().stream().allMatch(Reason::isDrain);
     }
 
     /**
@@ -126,18 +128,27 @@ public final class ClusterProblems {
       reasons.merge(node.name(), reason, (first, next) -> next.isPlanned() ? first : next);
       // Without a reason, no health check is involved: the tag was set manually.
       if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
-        (reason.code() == Code.PORT_CLOSED ? restarting : broken).add(node.name());
+        nodesWith(reason).add(node.name());
         List<NamedInstance> ids = NamedInstance.of(node.name(), service);
         names.put(node.name(), ids.size() == 1 ? ids.get(0).name() : "");
         addFailingIds(service, node);
       }
     }
 
+    private Set<String> nodesWith(Reason reason) {
+      return switch (reason.code()) {
+        case PORT_CLOSED -> restarting;
+        case STARTING -> starting;
+        default -> broken;
+      };
+    }
+
     void addFailingIds(ServiceRegistration service, Node node) {
       for (NamedInstance one : NamedInstance.of(node.name(), service)) {
         if (one.isDown() && !one.reason().isPlanned()) {
           reasons.put(node.name(), one.reason());
-          (restarting.contains(node.name()) ? restarting : broken).add(node.name());
+          (restarting.contains(node.name()) ? restarting : nodesWith(one.reason()))
+              .add(node.name());
           names.put(node.name(), one.name());
         }
       }
@@ -247,7 +258,10 @@ public final class ClusterProblems {
 
   private boolean addAlone() {
     Map<String, String> lost = evidence.known.lost();
-    if (alive > 0 || (failed.isEmpty() && lost.isEmpty())) {
+    boolean isExpected =
+        lost.isEmpty()
+            && failed.stream().allMatch(name -> AbsentNodes.hasShutDown(snapshot.catalog(), name));
+    if (alive > 0 || isExpected) {
       return false;
     }
     Problem alone = Problem.critical(ProblemCode.NODE_ISOLATED, ALONE).on(List.of(snapshot.self()));
@@ -338,6 +352,7 @@ public final class ClusterProblems {
     List<Problem> drained = new ArrayList<>();
     List<Problem> out = new ArrayList<>();
     List<Problem> broken = new ArrayList<>();
+    List<Problem> starting = new ArrayList<>();
     List<String> restarting = new ArrayList<>();
     Set<String> restartingNodes = new TreeSet<>();
     services()
@@ -363,6 +378,15 @@ public final class ClusterProblems {
                         .naming(name)
                         .on(service.broken));
               }
+              if (service.inService > 0 && !service.starting.isEmpty()) {
+                starting.add(
+                    Problem.note(ProblemCode.INSTANCE_RESTARTING, name + " is starting")
+                        .because(service.reason(service.starting))
+                        .fix(
+                            "wait; it is reported as unhealthy unless its checks pass within 2 minutes")
+                        .naming(name)
+                        .on(service.starting));
+              }
               if (service.active.size() > 1) {
                 problems.add(multipleActive(name, service.active));
               }
@@ -384,6 +408,9 @@ public final class ClusterProblems {
         broken,
         names ->
             Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, Names.of(names) + " are " + UNHEALTHY));
+    addMerged(
+        starting,
+        names -> Problem.note(ProblemCode.INSTANCE_RESTARTING, Names.of(names) + " are starting"));
     Set<String> others = new TreeSet<>(failed);
     lost.forEach(
         (nodes, names) -> {
@@ -403,9 +430,12 @@ public final class ClusterProblems {
     others.removeAll(ephemeral);
     problems.addAll(AbsentNodes.ofEphemeral(ephemeral));
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
+    others.stream()
+        .filter(name -> AbsentNodes.hasShutDown(snapshot.catalog(), name))
+        .forEach(rebooting::add);
     rebooting.removeIf(evidence.known::hasOtherKey);
     others.removeAll(rebooting);
-    problems.addAll(AbsentNodes.ofDrained(snapshot.catalog(), rebooting, evidence.known, now));
+    problems.addAll(AbsentNodes.ofExpected(snapshot.catalog(), rebooting, evidence.known, now));
     if (!others.isEmpty()) {
       Problem failure =
           isMajority(others)

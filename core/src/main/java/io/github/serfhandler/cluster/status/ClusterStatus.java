@@ -267,8 +267,13 @@ public record ClusterStatus(
    *     ignored
    */
   public List<Problem> problems(Snapshot snapshot) {
+    return problems(snapshot, name -> false);
+  }
+
+  /** Like {@link #problems(Snapshot)}, but the absence of a rebooting node is only a note. */
+  List<Problem> problems(Snapshot snapshot, Predicate<String> isRebooting) {
     List<Problem> problems = new ArrayList<>(additional);
-    addSilent(snapshot, problems);
+    addSilent(snapshot, isRebooting, problems);
     different()
         .forEach(
             (product, nodes) -> {
@@ -288,7 +293,7 @@ public record ClusterStatus(
     losses()
         .forEach(
             (node, names) -> {
-              names.removeIf(name -> !isAlive(name, snapshot));
+              names.removeIf(name -> !isAlive(name, snapshot) || isRebooting.test(name));
               if (!names.isEmpty()) {
                 problems.add(
                     Problem.warning(
@@ -306,7 +311,7 @@ public record ClusterStatus(
               }
             });
     problems.addAll(EphemeralCopies.problems(this, snapshot.catalog()));
-    addForgotten(snapshot, problems);
+    addForgotten(snapshot, isRebooting, problems);
     addFailOpenMismatch(snapshot, problems);
     addOmitted(
         NodeStatus.Flag.KEYS_OMITTED,
@@ -382,12 +387,13 @@ public record ClusterStatus(
    * Adds the failed nodes that only other nodes list. A restarted Serf agent does not learn about
    * them.
    */
-  private void addForgotten(Snapshot snapshot, List<Problem> problems) {
+  private void addForgotten(
+      Snapshot snapshot, Predicate<String> isRebooting, List<Problem> problems) {
     Map<String, Set<String>> forgotten = new TreeMap<>(); // Grouped by the node that lists them.
     nodesBy(status -> status.failed().names())
         .forEach(
             (name, nodes) -> {
-              if (snapshot.catalog().node(name).isEmpty()) {
+              if (snapshot.catalog().node(name).isEmpty() && !isRebooting.test(name)) {
                 forgotten.computeIfAbsent(Collections.min(nodes), of -> new TreeSet<>()).add(name);
               }
             });
@@ -422,7 +428,7 @@ public record ClusterStatus(
    * Adds the nodes that do not respond, because serf-handler has stopped there or the network is
    * partitioned.
    */
-  private void addSilent(Snapshot snapshot, List<Problem> problems) {
+  private void addSilent(Snapshot snapshot, Predicate<String> isRebooting, List<Problem> problems) {
     Set<String> silent = silent();
     silent.removeIf(name -> !isAlive(name, snapshot));
     if (silent.isEmpty()) {
@@ -431,9 +437,10 @@ public record ClusterStatus(
     silent.removeAll(AbsentNodes.justRenamed(snapshot.catalog(), silent));
     // During a reboot, serf-handler stops before Serf and starts after it.
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), silent);
+    silent.stream().filter(isRebooting).forEach(rebooting::add);
     rebooting.remove(snapshot.self());
     silent.removeAll(rebooting);
-    problems.addAll(AbsentNodes.note(rebooting));
+    problems.addAll(AbsentNodes.notes(rebooting, isRebooting));
     Set<String> unreachable = new TreeSet<>(silent);
     unreachable.removeIf(name -> ports.get(name) != Port.CLOSED);
     silent.removeAll(unreachable);

@@ -48,7 +48,7 @@ public enum InstanceState {
       return DRAINED;
     }
     return switch (reason.code()) {
-      case DRAINED, SET_BY_HAND -> DRAINED;
+      case DRAINED, SHUTDOWN, SET_BY_HAND -> DRAINED;
       case AWAITING_CHECK, RETURNING -> service.isStandby() ? STANDBY : STARTING;
       default -> service.isStandby() ? STANDBY : reason.equals(Reason.NONE) ? UNKNOWN : UNHEALTHY;
     };
@@ -76,6 +76,6 @@ public enum InstanceState {
 
   /** Returns the state followed by its reason. The text of a drain already names the state. */
   public String describe(Reason reason) {
-    return reason.code() == Reason.Code.DRAINED ? reason.text() : word() + ": " + reason.text();
+    return reason.isDrain() ? reason.text() : word() + ": " + reason.text();
   }
 }

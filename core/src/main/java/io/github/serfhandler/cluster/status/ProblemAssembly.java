@@ -41,7 +41,8 @@ public final class ProblemAssembly {
 
     Evidence evidence = new Evidence(reasons, known, status.isFailedForOthers(snapshot.self()));
 
-    List<Problem> reported = new ArrayList<>(status.problems(snapshot));
+    List<Problem> reported =
+        new ArrayList<>(status.problems(snapshot, name -> known.isRebooting(name, now)));
     ownReach.forEach(problem -> reported.add(problem.on(List.of(snapshot.self()))));
     List<Problem> all = new ArrayList<>(grace.lasting(ClusterProblems.of(snapshot, evidence, now)));
     all.addAll(uses.mergeProblems(reported));

@@ -89,7 +89,8 @@ public final class ReasonQueries implements AutoCloseable {
       boolean mayChange =
           reasons == null
               || reasons.isEmpty()
-              || reasons.values().stream().anyMatch(Reason::isPlanned);
+              || reasons.values().stream()
+                  .anyMatch(reason -> reason.isPlanned() || reason.code() == Reason.Code.STARTING);
       return askedAt == null || (mayChange && now - askedAt >= pause);
     }
 
@@ -158,7 +159,7 @@ public final class ReasonQueries implements AutoCloseable {
             // A second drain changes the reason in the service record, but not the tag.
             Map<String, Reason> known = new TreeMap<>(node.reasons);
             for (ServiceRegistration one : latest.node(name).map(Node::down).orElse(List.of())) {
-              if (one.decodedReason().code() == Reason.Code.DRAINED) {
+              if (one.decodedReason().isDrain()) {
                 known.put(DownReasons.key(one), one.decodedReason());
               }
             }

@@ -16,6 +16,7 @@ import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.memberlist.GossipKeyProbe;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
@@ -38,7 +39,8 @@ import java.util.TreeSet;
  * Each object is used once, by one thread.
  *
  * <p>Configuration needs about a second to reach all nodes, so nodes whose response differs from
- * the others are queried a second time.
+ * the others are queried a second time. So is a silent node whose peer port accepts connections,
+ * because it does that while the daemon or the Serf agent restarts.
  */
 public final class StatusQuery {
   /** The connect timeout for a node in the same network. */
@@ -49,6 +51,12 @@ public final class StatusQuery {
 
   /** Limits the gossip and the delay when the requests to many services fail. */
   static final int MAX_SUSPECT_QUERIES = 4;
+
+  /** How often a command queries a node again that may be restarting. */
+  private static final int RESTART_QUERIES = 2;
+
+  /** With more silent nodes than this, gossip may be overloaded, so they are not queried again. */
+  private static final int MAX_RESTARTING = 20;
 
   private final ClusterQuery nodes;
   private final Snapshot snapshot;
@@ -231,6 +239,9 @@ public final class StatusQuery {
               toTry.keySet(),
               ports.await(isAlone || expected.isEmpty() ? CONNECT_TIMEOUT : Duration.ZERO));
       withOtherKey(toTry, found).forEach(name -> found.put(name, Port.OTHER_KEY));
+      for (int i = 0; i < RESTART_QUERIES && question.build().end() == QueryEnd.ANSWERS; i++) {
+        add(nodes.only(question, mayBeRestarting()));
+      }
       ClusterStatus first = status(found);
       Set<String> again = first.incomplete();
       if (question.build().end() == QueryEnd.ANSWERS) {
@@ -244,6 +255,20 @@ public final class StatusQuery {
       }
       return withSuspects(status(found), question.build().end());
     }
+  }
+
+  /** Returns the silent nodes whose peer port accepts connections. */
+  private Set<String> mayBeRestarting() {
+    Set<String> silent = status(Map.of()).silent();
+    Map<String, InetSocketAddress> ports = new HashMap<>();
+    for (String name : silent.size() > MAX_RESTARTING ? Set.<String>of() : silent) {
+      snapshot
+          .node(name)
+          .map(node -> PeerFetcher.address(node.member()))
+          .ifPresent(port -> ports.put(name, port));
+    }
+    ports.keySet().removeAll(ConnectProbe.failures(ports, CONNECT_TIMEOUT).keySet());
+    return ports.keySet();
   }
 
   /** Adds the configuration changes that preceded failing requests. Otherwise it sends nothing. */

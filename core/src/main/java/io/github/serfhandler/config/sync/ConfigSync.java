@@ -156,6 +156,7 @@ public final class ConfigSync
   public ConfigSync(
       Scheduler scheduler,
       SyncSettings settings,
+      PeerPort port,
       Replica replica,
       ConfigIndex index,
       SerfClient client,
@@ -186,7 +187,7 @@ public final class ConfigSync
     this.server =
         secret == null || settings.listen().isEmpty()
             ? null
-            : new PeerServer(scheduler, settings.listen().get(), secret, replica, index, log);
+            : new PeerServer(scheduler, port, settings.listen().get(), secret, replica, index, log);
     this.network = new Network(settings.limits());
     int payload = settings.limits().roomInEvent(ConfigEvent.DIGEST.wireName());
     this.antiEntropy =

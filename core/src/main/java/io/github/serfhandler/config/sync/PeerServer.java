@@ -53,6 +53,7 @@ final class PeerServer implements AutoCloseable {
   private final Replica replica;
   private final ConfigIndex index;
   private final Logger log;
+  private final PeerPort port;
   private final HttpServer http;
   private final InetSocketAddress address;
   private final RejectionLimiter rejections = new RejectionLimiter();
@@ -71,6 +72,7 @@ final class PeerServer implements AutoCloseable {
    */
   PeerServer(
       Scheduler scheduler,
+      PeerPort port,
       InetSocketAddress address,
       PeerSecret secret,
       Replica replica,
@@ -82,19 +84,18 @@ final class PeerServer implements AutoCloseable {
     this.replica = replica;
     this.index = index;
     this.log = log;
-    this.http =
-        new HttpServer(
-            new HttpServer.Options(
-                address,
-                Optional.empty(),
-                MAX_REQUEST_BYTES,
-                MAX_CONNECTIONS,
-                HttpServer.TIMEOUT,
-                Optional.empty()),
-            log);
-    route(PeerClient.PATH, MAX_REQUEST_BYTES, this::answer);
+    this.port = port;
     try {
-      http.start();
+      this.http =
+          port.open(
+              new HttpServer.Options(
+                  address,
+                  Optional.empty(),
+                  MAX_REQUEST_BYTES,
+                  MAX_CONNECTIONS,
+                  HttpServer.TIMEOUT,
+                  Optional.empty()),
+              log);
       this.address = http.address(); // Saved because a closed server has no address.
     } catch (IOException e) {
       throw new PeerException(
@@ -102,6 +103,7 @@ final class PeerServer implements AutoCloseable {
               .formatted(PeerClient.text(address), e.getMessage()),
           e);
     }
+    route(PeerClient.PATH, MAX_REQUEST_BYTES, this::answer);
   }
 
   /** Returns the address of the port, even after it has been closed. */
@@ -301,6 +303,6 @@ final class PeerServer implements AutoCloseable {
   /** Closes the port; waits at most 2 s. */
   @Override
   public void close() {
-    http.close();
+    port.release();
   }
 }

@@ -343,6 +343,18 @@ public final class ManagedFiles implements AutoCloseable {
         .orElse(Progress.DONE);
   }
 
+  /**
+   * Returns whether each file is current or stuck. A running command is not awaited, because it may
+   * be waiting for the caller.
+   */
+  public boolean areWritten() {
+    return groups().stream()
+        .allMatch(
+            group ->
+                group.files().stream().noneMatch(GroupFile::isUpdating)
+                    && (group.progress().stage() != Progress.Stage.UNDER_WAY || !group.isIdle()));
+  }
+
   /** Returns the instances that the load balancers reading the files cannot reach. */
   public List<Unreached> unreached() {
     return groups().stream()

@@ -30,6 +30,9 @@ final class WriteConflict {
   static final int WARNING_THRESHOLD = 3;
 
   /** The serf-handler commands that keep files up to date. */
+  private static final String MAIN_PROGRAM =
+      ".*/serf-handler\\.jar|io\\.github\\.serfhandler\\.app\\.Main";
+
   private static final List<String> DAEMON_COMMANDS = List.of("agent", "render");
 
   private static final int IMMEDIATE_REWRITES = 2;
@@ -110,7 +113,7 @@ final class WriteConflict {
         .filter(
             process -> {
               List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
-              return arguments.contains("io.github.serfhandler.app.Main")
+              return arguments.stream().anyMatch(word -> word.matches(MAIN_PROGRAM))
                   && !Collections.disjoint(arguments, DAEMON_COMMANDS);
             })
         .map(ProcessHandle::pid)

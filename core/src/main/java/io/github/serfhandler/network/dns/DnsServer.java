@@ -3,6 +3,7 @@ package io.github.serfhandler.network.dns;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.OpenFiles;
@@ -20,12 +21,12 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -62,11 +63,12 @@ public final class DnsServer implements AutoCloseable {
   private static final int PORT_TRIES = 20;
 
   private final Scheduler scheduler;
-  private final DnsSettings settings;
+  private final SocketStore sockets;
+  private final CompletableFuture<?> opening;
   private final Logger log;
-  private final DatagramSocket udp = new DatagramSocket(null);
+  private final DatagramSocket udp;
   private final Map<InetAddress, DatagramSocket> udpByAddress = new ConcurrentHashMap<>();
-  private final ServerSocket tcp = new ServerSocket();
+  private final ServerSocket tcp;
 
   private final int maxConnections = OpenFiles.connections(MAX_CONNECTIONS, FILES_SHARE);
 
@@ -80,6 +82,9 @@ public final class DnsServer implements AutoCloseable {
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
   @GuardedBy("this")
+  private DnsSettings settings;
+
+  @GuardedBy("this")
   private @Nullable Snapshot shown;
 
   @GuardedBy("this")
@@ -88,44 +93,82 @@ public final class DnsServer implements AutoCloseable {
   @GuardedBy("this")
   private long nextScan;
 
-  private DnsServer(Scheduler scheduler, DnsSettings settings, Logger log) throws IOException {
+  private DnsServer(
+      Scheduler scheduler,
+      DnsSettings settings,
+      SocketStore sockets,
+      CompletableFuture<?> opening,
+      Logger log)
+      throws IOException {
     this.scheduler = scheduler;
     this.nextScan = scheduler.nanoTime();
     this.settings = settings;
+    this.sockets = sockets;
+    this.opening = opening;
     this.log = log;
+    this.tcp = sockets.tcp(settings.listen(), MAX_CONNECTIONS).socket();
+    try {
+      this.udp = openUdp(tcp.getInetAddress());
+    } catch (IOException | RuntimeException e) {
+      tcp.close();
+      throw e;
+    }
   }
 
   /**
    * Opens the ports and starts serving. Until the first snapshot, every response is SERVFAIL.
    *
+   * @param opening queries wait until this completes
    * @throws IOException if the address cannot be used; the message does not include the address
    */
-  public static DnsServer start(Scheduler scheduler, DnsSettings settings, Logger log)
+  public static DnsServer start(
+      Scheduler scheduler,
+      DnsSettings settings,
+      SocketStore sockets,
+      CompletableFuture<?> opening,
+      Logger log)
       throws IOException {
     for (int tries = 1; ; tries++) {
-      DnsServer server = new DnsServer(scheduler, settings, log);
       try {
-        server.tcp.bind(settings.listen());
-        server.openUdp(server.udp, server.tcp.getInetAddress());
-        server.followAddresses();
-        startThread("dns-tcp", server::accept);
-        return server;
-      } catch (IOException | RuntimeException | OutOfMemoryError e) {
-        server.close();
-        boolean isAnyPort = settings.listen().getPort() == 0;
-        if (!isAnyPort || tries == PORT_TRIES || !(e instanceof BindException)) {
+        return new DnsServer(scheduler, settings, sockets, opening, log).startThreads();
+      } catch (BindException e) {
+        if (settings.listen().getPort() != 0 || tries == PORT_TRIES) {
           throw e;
         }
       }
     }
   }
 
-  private void openUdp(DatagramSocket socket, InetAddress address) throws IOException {
-    // Unlike SO_REUSEADDR, this option does not let other users share the port.
-    socket.setOption(StandardSocketOptions.SO_REUSEPORT, tcp.getInetAddress().isAnyLocalAddress());
-    socket.bind(new InetSocketAddress(address, tcp.getLocalPort()));
+  private DnsServer startThreads() throws IOException {
+    try {
+      startThread("dns-udp", () -> serveUdp(udp));
+      followAddresses();
+      startThread("dns-tcp", this::accept);
+      return this;
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      close();
+      throw e;
+    }
+  }
+
+  private DatagramSocket openUdp(InetAddress address) throws IOException {
+    boolean isShared = tcp.getInetAddress().isAnyLocalAddress();
+    DatagramSocket socket =
+        sockets.udp(new InetSocketAddress(address, tcp.getLocalPort()), isShared).socket();
     socket.setReceiveBufferSize(RECEIVE_BUFFER);
-    startThread("dns-udp", () -> serveUdp(socket));
+    return socket;
+  }
+
+  /** Applies new settings, except for their address. */
+  public synchronized void configure(DnsSettings changed) {
+    settings = changed;
+    if (shown != null) {
+      zone = new DnsZone(shown, changed);
+    }
+  }
+
+  private synchronized DnsZone emptyZone() {
+    return new DnsZone(Snapshot.of(View.EMPTY), settings);
   }
 
   /** Beside a wildcard socket, keeps a socket for each address. Acts at most once a second. */
@@ -147,12 +190,12 @@ public final class DnsServer implements AutoCloseable {
     udpByAddress.values().removeIf(DatagramSocket::isClosed);
     for (InetAddress address : addresses) {
       if (!udpByAddress.containsKey(address)) {
-        DatagramSocket socket = new DatagramSocket(null);
-        udpByAddress.put(address, socket);
         try {
-          openUdp(socket, address);
+          DatagramSocket socket = openUdp(address);
+          udpByAddress.put(address, socket);
+          startThread("dns-udp", () -> serveUdp(socket));
         } catch (IOException e) {
-          socket.close(); // The address is not usable yet; the next scan tries again.
+          log.log(Level.DEBUG, "the next scan tries " + address + " again: " + e);
         }
       }
     }
@@ -187,8 +230,7 @@ public final class DnsServer implements AutoCloseable {
 
   private void serveUdp(DatagramSocket socket) {
     // Load the library's classes now, or the first client would wait for that and might time out.
-    DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
-    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);
+    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), emptyZone(), false, asked);
     DatagramPacket packet = new DatagramPacket(new byte[MAX_QUERY_BYTES], MAX_QUERY_BYTES);
     while (!socket.isClosed()) {
       try {
@@ -211,6 +253,7 @@ public final class DnsServer implements AutoCloseable {
 
   private byte @Nullable [] respond(byte[] query, boolean isTcp) {
     queries.incrementAndGet();
+    opening.join();
     return DnsResponse.to(query, zone(), isTcp, asked);
   }
 

@@ -94,7 +94,7 @@ public final class Dashboard implements AutoCloseable {
         new PageState(
             scheduler,
             options,
-            new LocalSections(work, services, options.plainFiles()),
+            new LocalSections(work, services),
             problems,
             monitor,
             history,
@@ -103,6 +103,11 @@ public final class Dashboard implements AutoCloseable {
             log);
     ConfigKeys keys = new ConfigKeys();
     api.onConfiguration((index, news) -> keys.scan(index, news).ifPresent(state::show));
+  }
+
+  /** Applies new options, except for {@link Options#showsContents}. */
+  public void configure(Options changed) {
+    state.configure(changed);
   }
 
   /** Adds the routes for the page, which needs no token, and for its data. */

@@ -30,30 +30,23 @@ final class LocalSections {
 
   private final Supplier<LocalStatus> work;
   private final LocalServices services;
-  private final List<JsonValue> plainFiles;
 
-  /**
-   * Creates an instance. {@code plainFiles} are the files that are written without a check or a
-   * reload.
-   */
-  LocalSections(Supplier<LocalStatus> work, LocalServices services, List<Path> plainFiles) {
+  LocalSections(Supplier<LocalStatus> work, LocalServices services) {
     this.work = work;
     this.services = services;
-    this.plainFiles =
-        plainFiles.stream()
-            .map(path -> file(path.toAbsolutePath().normalize().toString(), "current", "", ""))
-            .toList();
   }
 
-  /** Returns the current sections. */
-  Map<String, Section> collect() {
+  /** Returns the current sections; {@code plainFiles} are written without a check or a reload. */
+  Map<String, Section> collect(List<Path> plainFiles) {
     LocalStatus present = work.get();
     List<JsonValue> files = new ArrayList<>();
 
     for (GroupStatus group : present.files().get()) {
       group.files().forEach(file -> files.add(file(group, file)));
     }
-    files.addAll(plainFiles);
+    for (Path path : plainFiles) {
+      files.add(file(path.toAbsolutePath().normalize().toString(), "current", "", ""));
+    }
 
     return Map.of(
         "files", Section.of(JsonArray.of(files)),

@@ -60,7 +60,7 @@ final class PageState implements AutoCloseable {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Scheduler scheduler;
-  private final Dashboard.Options options;
+  private volatile Dashboard.Options options;
 
   /** A version string that changes with the page's scripts. */
   private final String page = StaticFiles.version();
@@ -131,6 +131,11 @@ final class PageState implements AutoCloseable {
     changes.onChange(this::updateSoon);
     problems.onEvaluated(this::updateSoon);
     timer.start(this::tick, log);
+  }
+
+  void configure(Dashboard.Options changed) {
+    options = changed;
+    updateSoon();
   }
 
   /** The update schedules the next call, if one is needed. */
@@ -276,7 +281,7 @@ final class PageState implements AutoCloseable {
     sections.put("agentLost", Section.of(JsonValue.of(agentLost)));
     sections.put("problems", Section.of(found, Problem::json));
     sections.put("uses", Section.of(monitor.uses(), ServiceSections::json));
-    sections.putAll(local.collect());
+    sections.putAll(local.collect(options.plainFiles()));
     if (snapshot != null) {
       updateReasons(snapshot.catalog());
     }

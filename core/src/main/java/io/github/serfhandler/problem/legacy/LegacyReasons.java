@@ -19,6 +19,10 @@ import java.util.regex.Pattern;
  * text of one kind may contain a sentence of another. A reader accepts any text.
  */
 public final class LegacyReasons {
+  /** The note with which the drain of a shutdown is sent, and with which it used to be stored. */
+  public static final String SHUTDOWN = "by the shutdown of the machine";
+
+  private static final String STARTING = " (it may be starting)";
   private static final String ANSWERS = "it answers ";
   private static final String UNREACHABLE = "it does not reach ";
   private static final String FAIL_OPEN = "because all its instances are out of service";
@@ -44,11 +48,13 @@ public final class LegacyReasons {
     }
     return switch (reason.code()) {
       case DRAINED -> "drained since " + reason.since() + (detail.isEmpty() ? "" : ": " + detail);
+      case SHUTDOWN -> "drained since " + reason.since() + ": " + SHUTDOWN;
       case SET_BY_HAND -> "set by hand in the tag down";
       case AWAITING_CHECK -> "returns after the next successful check, as it was drained";
       case RETURNING -> "works again, announced within seconds";
       case CHECK_FAILED -> "check failed at " + reason.since() + ": " + detail;
       case PORT_CLOSED -> "check failed at " + reason.since() + ": " + detail + RESTARTING;
+      case STARTING -> "check failed at " + reason.since() + ": " + detail + STARTING;
       case FAIL_OPEN -> subject + " stays in use, " + FAIL_OPEN;
       case UNREACHABLE -> UNREACHABLE + writeDoubt(reason);
       case CONNECTING -> CONNECTING;
@@ -71,7 +77,9 @@ public final class LegacyReasons {
   /** Reads why a service is out of rotation, from {@code services_down} or a node record. */
   public static Reason readDown(String text) {
     if (text.startsWith("drained")) {
-      return timed(Code.DRAINED, text);
+      return timed(text.endsWith("Z: " + SHUTDOWN) ? Code.SHUTDOWN : Code.DRAINED, text);
+    } else if (text.startsWith("check failed") && text.endsWith(STARTING)) {
+      return timed(Code.STARTING, text.substring(0, text.length() - STARTING.length()));
     } else if (text.startsWith("check failed") && text.endsWith(RESTARTING)) {
       return timed(Code.PORT_CLOSED, text.substring(0, text.length() - RESTARTING.length()));
     } else if (text.startsWith("check failed")) {

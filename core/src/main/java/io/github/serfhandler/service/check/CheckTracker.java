@@ -9,6 +9,7 @@ import io.github.serfhandler.service.definition.Owner;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,9 @@ public final class CheckTracker {
     /** The check has succeeded at least once since the service started. */
     SETTLED
   }
+
+  /** How long the failures of a new service, or of one after a boot, count as its start. */
+  private static final long MAX_START_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   private record Report(Owner by, long time) {}
 
@@ -78,6 +82,9 @@ public final class CheckTracker {
   /** Whether the check has become critical before {@code fall} regular runs could fail. */
   private boolean hasFailedEarly;
 
+  /** When the start stops excusing failures; null once the check has passed or was restored. */
+  private @Nullable Long startEnd;
+
   private @Nullable Report lastReport;
   private boolean isAdded;
   private boolean isNew;
@@ -91,6 +98,7 @@ public final class CheckTracker {
     this.status = status;
     this.since = time;
     this.changed = now;
+    this.startEnd = status.isHealthy() ? null : now + MAX_START_NANOS;
     this.phase =
         !spec.isActive() || status.isHealthy()
             ? Phase.SETTLED
@@ -141,6 +149,7 @@ public final class CheckTracker {
     record(announced, time, now);
     passedAt = null; // A restored state does not count as a successful run.
     hasSucceeded = false;
+    startEnd = isUnreported ? startEnd : null;
     if (spec.isActive() && status == HealthStatus.PASSING) {
       output = ""; // Passing runs replace the output only if it is empty.
     }
@@ -176,6 +185,11 @@ public final class CheckTracker {
    */
   boolean isStarting() {
     return phase != Phase.SETTLED && (problem.isEmpty() || hasNeverRun());
+  }
+
+  /** Returns for how much longer a failure counts as the start of the service; 0 if it does not. */
+  long startRemaining(long now) {
+    return startEnd == null || isAdded || hasNeverRun() ? 0 : Math.max(0, startEnd - now);
   }
 
   /** Returns whether the check is critical, and has not succeeded since the service started. */
@@ -499,6 +513,7 @@ public final class CheckTracker {
 
   private void set(HealthStatus next, String reason, Instant time, long now) {
     oppositeResults = 0;
+    startEnd = next.isHealthy() ? null : startEnd;
     // Keep the output while the check passes, because a program may print something different each
     // time.
     boolean isStill = next == status && next == HealthStatus.PASSING;

@@ -161,6 +161,17 @@ public final class ServiceChecks {
             .allMatch(check -> check.status() != HealthStatus.CRITICAL || check.mayBeRestarting());
   }
 
+  /**
+   * Returns for how much longer the failures of the service count as its start; 0 if they do not.
+   */
+  public long startRemaining(long now) {
+    return all().stream()
+        .filter(check -> check.status() == HealthStatus.CRITICAL)
+        .mapToLong(check -> check.startRemaining(now))
+        .min()
+        .orElse(0);
+  }
+
   /** Returns whether the service is unhealthy, but regular runs would not have shown it yet. */
   boolean mayBeTransient() {
     return worst() == HealthStatus.CRITICAL

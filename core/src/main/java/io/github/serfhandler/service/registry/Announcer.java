@@ -355,7 +355,7 @@ final class Announcer {
                   !one.isWithoutToken()));
         });
     Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
-    if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
+    if (out.remove(LocalServices.SHUTDOWN) || report.nodeFailure(Owner.OPERATOR).isPresent()) {
       out.add(LocalServices.ALL);
     }
     Set<String> starting = new HashSet<>(tags.own().starting());
@@ -427,8 +427,10 @@ final class Announcer {
     long now = nanoTime.getAsLong();
     long next = WorkerThread.NEVER;
     for (Registration one : registrations.effective()) {
-      long wait = announcedIn(one);
-      next = Math.min(next, Math.min(one.checks.holdDownRemaining(now), wait > 0 ? wait : next));
+      next = Math.min(next, one.checks.holdDownRemaining(now));
+      for (long wait : new long[] {announcedIn(one), one.checks.startRemaining(now)}) {
+        next = wait > 0 ? Math.min(next, wait) : next;
+      }
     }
     return next;
   }

@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainedServices.Drain;
@@ -96,7 +97,11 @@ final class DrainFile {
       String entry = one.getKey();
       Owner owner = Owner.parse(users.getOrDefault(entry, Owner.TRUSTED.text()));
       Instant since = time(entry, one.getValue());
-      drains.put(entry, new Drain(since, texts.getOrDefault(entry, ""), owner));
+      String reason = texts.getOrDefault(entry, "");
+      // Up to 0.2.0, an ephemeral node stored its shutdown as a drain of the node.
+      boolean isShutdown = entry.equals(LocalServices.ALL) && reason.equals(LegacyReasons.SHUTDOWN);
+      String current = isShutdown ? LocalServices.SHUTDOWN : entry;
+      drains.put(current, Drain.of(current, since, reason, owner));
     }
     return Optional.of(new DrainedServices(drains));
   }

@@ -1,11 +1,13 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.tags.LocalTags;
@@ -25,9 +27,35 @@ import org.jspecify.annotations.Nullable;
  * @param reason the reason to show while the service is drained
  * @param keepsReason whether an earlier drain by an operator keeps its reason
  * @param mustExist false if the service may register later
+ * @param isShutdown whether this is {@link #SHUTDOWN}
  */
 public record DrainRequest(
-    @Nullable String typed, boolean inUse, String reason, boolean keepsReason, boolean mustExist) {
+    @Nullable String typed,
+    boolean inUse,
+    String reason,
+    boolean keepsReason,
+    boolean mustExist,
+    boolean isShutdown) {
+  /** Drains all services until the next boot. An earlier release recognises the reason. */
+  public static final DrainRequest SHUTDOWN =
+      new DrainRequest(
+          null,
+          /* inUse= */ false,
+          LegacyReasons.SHUTDOWN,
+          /* keepsReason= */ true,
+          /* mustExist= */ false,
+          /* isShutdown= */ true);
+
+  /** Creates the request of a user. */
+  public DrainRequest(
+      @Nullable String typed,
+      boolean inUse,
+      String reason,
+      boolean keepsReason,
+      boolean mustExist) {
+    this(typed, inUse, reason, keepsReason, mustExist, /* isShutdown= */ false);
+  }
+
   /**
    * The result of a drain request. Immutable.
    *
@@ -80,7 +108,7 @@ public record DrainRequest(
   public JsonObject json() {
     JsonObject.Builder json =
         JsonObject.builder().put("inUse", inUse).put("reason", reason).put("mustExist", mustExist);
-    json.put("keepsReason", keepsReason);
+    json.put("keepsReason", keepsReason).put("isShutdown", isShutdown);
     return (typed == null ? json : json.put("typed", typed)).build();
   }
 
@@ -91,7 +119,8 @@ public record DrainRequest(
         json.required("inUse").asBoolean(),
         json.required("reason").asText(),
         Json.isTrue(json, "keepsReason"),
-        json.required("mustExist").asBoolean());
+        json.required("mustExist").asBoolean(),
+        Json.isTrue(json, "isShutdown"));
   }
 
   /**
@@ -113,6 +142,9 @@ public record DrainRequest(
     services.open(store, confDir);
     services.configure(configured);
     services.adopt(present);
+    if (serf != null && !present.all().containsKey(Node.STATE_TAG)) {
+      services.drainer().endShutdown(); // No daemon does it after the boot.
+    }
     Outcome outcome = services.drainer().apply(this);
     if (serf != null && outcome.unsaved.isEmpty() && !outcome.isNodeDrained) {
       LocalTags.Change unused = services.announceWithoutLock(serf);

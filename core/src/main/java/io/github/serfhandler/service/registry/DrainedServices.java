@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  *
  * @param drains the drains by entry. An entry is {@code shop/web:8080}, {@code shop/web} for all
  *     ports, {@code web} in the node's first product, {@link LocalServices#ALL}, {@link
- *     LocalServices#APPLICATIONS}, or {@linkplain Drains#entryOf one service ID}
+ *     LocalServices#APPLICATIONS}, {@link LocalServices#SHUTDOWN}, or {@linkplain Drains#entryOf
+ *     one service ID}
  */
 public record DrainedServices(Map<String, Drain> drains) {
   static final DrainedServices NONE = new DrainedServices(Map.of());
@@ -35,18 +36,29 @@ public record DrainedServices(Map<String, Drain> drains) {
    * @param reason free text for operators; may be empty
    * @param owner the drain applies only to services that this owner may change
    */
-  record Drain(Instant since, String reason, Owner owner) {
+  record Drain(Instant since, Code code, String reason, Owner owner) {
+    Drain(Instant since, String reason, Owner owner) {
+      this(since, Code.DRAINED, reason, owner);
+    }
+
+    /** Returns the drain of an entry. */
+    static Drain of(String entry, Instant since, String reason, Owner owner) {
+      return entry.equals(LocalServices.SHUTDOWN)
+          ? new Drain(since, Code.SHUTDOWN, LegacyReasons.SHUTDOWN, owner)
+          : new Drain(since, reason, owner);
+    }
+
     /**
      * Merges a later drain into this one: the start time is kept, the reason is replaced, and the
      * more privileged owner applies.
      */
     private Drain with(Drain next) {
       boolean isNext = next.owner.isTrusted() || !owner.isTrusted();
-      return new Drain(since, next.reason, isNext ? next.owner : owner);
+      return new Drain(since, code, next.reason, isNext ? next.owner : owner);
     }
 
     Reason asReason() {
-      return Reason.since(Code.DRAINED, since, reason);
+      return Reason.since(code, since, reason);
     }
 
     /** Returns the reason in the form that other nodes receive. */
@@ -90,6 +102,12 @@ public record DrainedServices(Map<String, Drain> drains) {
     return new DrainedServices(all);
   }
 
+  /** Returns the drain of all services of the node; empty if there is none. */
+  Optional<Drain> ofNode() {
+    return Optional.ofNullable(
+        drains.getOrDefault(LocalServices.ALL, drains.get(LocalServices.SHUTDOWN)));
+  }
+
   /** Returns the drains that apply to services of the given owner. */
   DrainedServices of(Owner service) {
     Map<String, Drain> all = new TreeMap<>(drains);
@@ -121,7 +139,8 @@ public record DrainedServices(Map<String, Drain> drains) {
 
   /**
    * Returns the drain of a service. If several apply, the result has the earliest start time and
-   * the last non-empty reason, so that a drain of the node does not hide that of a service.
+   * the last non-empty reason, so that a drain of the node does not hide that of a service. A
+   * shutdown applies only if no other drain does.
    *
    * @param owner the owner of the service; only drains by owners that may change it apply
    * @param products the node's products; an entry without a product refers to the first one
@@ -150,7 +169,11 @@ public record DrainedServices(Map<String, Drain> drains) {
                 new Drain(
                     one.since.isBefore(other.since) ? one.since : other.since,
                     other.reason.isEmpty() ? one.reason : other.reason,
-                    one.owner));
+                    one.owner))
+        .or(
+            () ->
+                Optional.ofNullable(drains.get(LocalServices.SHUTDOWN))
+                    .filter(drain -> filter.test(LocalServices.ALL, drain)));
   }
 
   /**

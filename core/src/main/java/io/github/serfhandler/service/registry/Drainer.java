@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
  */
 public final class Drainer {
-  /** The reason of the drain with which an ephemeral node shuts down. It is stored. */
-  public static final String SHUTDOWN = "by the shutdown of the machine";
-
   /** Leaves a command time for its response. A healthy disk needs a few milliseconds. */
   private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -119,7 +116,9 @@ public final class Drainer {
     }
     Map<String, String> before = drained();
 
-    if (!inUse) {
+    if (request.isShutdown()) {
+      drains.addShutdown();
+    } else if (!inUse) {
       List<String> added = new ArrayList<>(isNamed ? target.entries() : List.of(service));
       added.removeIf(entry -> request.keepsReason() && drains.isByOperator(entry));
       drains.add(added, request.reason(), announcer.report().known(), Owner.OPERATOR);
@@ -275,9 +274,8 @@ public final class Drainer {
   public void endShutdown() {
     services.update(
         () -> {
-          DrainedServices.Drain drain = drains.now().drains().get(LocalServices.ALL);
-          if (drain != null && drain.reason().equals(SHUTDOWN)) {
-            drains.change(present -> present.without(LocalServices.ALL::equals));
+          if (drains.now().entries().contains(LocalServices.SHUTDOWN)) {
+            drains.change(present -> present.without(LocalServices.SHUTDOWN::equals));
           }
         });
   }

@@ -200,10 +200,12 @@ final class Drains {
 
   /** Returns the maintenance check that represents a drain of the node. */
   Optional<Listing.Check> nodeCheck(boolean withApplications) {
-    Map<String, Drain> all = drained.drains();
-    return Optional.ofNullable(
-            all.getOrDefault(
-                LocalServices.ALL, withApplications ? all.get(LocalServices.APPLICATIONS) : null))
+    return drained
+        .ofNode()
+        .or(
+            () ->
+                Optional.ofNullable(
+                    withApplications ? drained.drains().get(LocalServices.APPLICATIONS) : null))
         .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
@@ -370,6 +372,13 @@ final class Drains {
           requireMayChange(present, entries::contains, by);
           return withoutOldest(present, known, by).with(entries, drain);
         });
+  }
+
+  /** Drains the node until the next daemon starts. */
+  void addShutdown() {
+    Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+    String entry = LocalServices.SHUTDOWN;
+    change(present -> present.with(entry, Drain.of(entry, now, "", Owner.OPERATOR)));
   }
 
   /** Ends the drains of services, and those of their ports and IDs. */

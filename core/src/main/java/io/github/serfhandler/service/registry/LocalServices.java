@@ -73,6 +73,12 @@ public final class LocalServices {
    */
   public static final String APPLICATIONS = "*applications";
 
+  /**
+   * Like {@link #ALL}, for the shutdown of the machine. The next daemon ends this drain, and keeps
+   * all others.
+   */
+  public static final String SHUTDOWN = "*shutdown";
+
   /** The result of {@link #saving} if the disk has not responded in time. */
   public static final String STALLED =
       "the disk does not respond; the change applies, and is saved as soon as the disk responds";
@@ -324,6 +330,11 @@ public final class LocalServices {
   /** See {@link RegistrationStore#useJournal}. */
   synchronized void useJournal(boolean isAllowed) {
     registrations.useJournal(isAllowed);
+  }
+
+  /** Returns whether the registry has loaded a directory. */
+  public synchronized boolean isOpen() {
+    return directory != null;
   }
 
   /** Saves later changes in the background, without a call of {@link #save}. */

@@ -142,6 +142,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The advertised address of this node; null while it is unknown. */
   private volatile @Nullable InetAddress address;
 
+  /** Whether the tags are as planned, or a service record makes up for the difference. */
+  private volatile boolean isPlanned;
+
   private final long begin;
 
   /** What the last snapshot contributed to the tag plan. Confined to the thread that polls. */
@@ -250,6 +253,17 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     watcher.signal();
   }
 
+  /**
+   * Returns whether each check has had a first run, and the next snapshot will show the results.
+   */
+  public boolean isAnnounced() {
+    return services.isIdle()
+        || (services.checks().stream()
+                .noneMatch(one -> one.check().isActive() && one.status() == HealthStatus.PENDING)
+            && isPlanned
+            && services.record() == 0);
+  }
+
   private long record() {
     long postponed = services.record();
     return postponed > 0 ? postponed : WorkerThread.NEVER;
@@ -314,6 +328,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     ServiceTags planned = services.plan(tags).tags();
     nextPlan = size < PassLimiter.MIN_SERVICES ? now : now + size * PLAN_NANOS_PER_SERVICE;
     boolean isCurrent = planned.equals(tags);
+    isPlanned = isCurrent || services.isReplicated();
     if (isCurrent) {
       failure.set("");
     }

@@ -16,7 +16,7 @@ import java.time.Instant;
  *     privileged readers, see {@link CheckSecrets}
  * @param since when the service entered this status or was drained
  * @param drained whether the service is drained, which overrides its checks
- * @param mayBeRestarting whether the service is unhealthy only because its port has just closed
+ * @param failure the kind of the failure, if a check fails
  */
 public record ServiceState(
     LocalService service,
@@ -24,10 +24,10 @@ public record ServiceState(
     Reason unmaskedReason,
     Instant since,
     boolean drained,
-    boolean mayBeRestarting) {
+    Code failure) {
   public ServiceState(
       LocalService service, HealthStatus status, Reason reason, Instant since, boolean drained) {
-    this(service, status, reason, since, drained, /* mayBeRestarting= */ false);
+    this(service, status, reason, since, drained, Code.CHECK_FAILED);
   }
 
   /**

@@ -191,8 +191,11 @@ record StateReport(
     }
     boolean isAwaited = checks.isStartingAfterDrain() && status != HealthStatus.CRITICAL;
     Reason why = isAwaited ? Reason.of(Code.AWAITING_CHECK) : Reason.other(reason);
-    return new ServiceState(
-        service, status, why, since, /* drained= */ false, checks.mayBeRestarting());
+    Code kind =
+        checks.mayBeRestarting()
+            ? Code.PORT_CLOSED
+            : checks.startRemaining(now) > 0 ? Code.STARTING : Code.CHECK_FAILED;
+    return new ServiceState(service, status, why, since, /* drained= */ false, kind);
   }
 
   /**
@@ -258,8 +261,7 @@ record StateReport(
 
   static Reason downReason(ServiceState state) {
     if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
-      Code code = state.mayBeRestarting() ? Code.PORT_CLOSED : Code.CHECK_FAILED;
-      return Reason.since(code, state.since().truncatedTo(SECONDS), state.reason());
+      return Reason.since(state.failure(), state.since().truncatedTo(SECONDS), state.reason());
     }
     return state.reason().isEmpty() ? Reason.of(Code.RETURNING) : state.maskedReason();
   }

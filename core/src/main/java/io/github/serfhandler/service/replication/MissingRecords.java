@@ -138,6 +138,11 @@ public final class MissingRecords implements SnapshotListener {
     missingSince = next;
   }
 
+  /** Returns whether this node has the current record of each alive member. */
+  public synchronized boolean isComplete() {
+    return members.nodes().stream().noneMatch(records::isOutdated);
+  }
+
   /** Returns one problem for each cause, and logs those that are new. */
   public synchronized List<Problem> problems() {
     gaps.track();

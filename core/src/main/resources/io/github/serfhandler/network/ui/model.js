@@ -11,7 +11,7 @@ const ZONE_TAG = 'zone='
 const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 
 /** The instance states for the reason codes that are not failures. */
-const PLANNED = { DRAINED: 'drained', SET_BY_HAND: 'drained', AWAITING_CHECK: 'starting', RETURNING: 'starting' }
+const PLANNED = { DRAINED: 'drained', SHUTDOWN: 'drained', SET_BY_HAND: 'drained', AWAITING_CHECK: 'starting', RETURNING: 'starting' }
 
 /** The codes of the notes that report a failed node as expected. */
 const EXPECTED = ['drained_node_down', 'ephemeral_node_failed']

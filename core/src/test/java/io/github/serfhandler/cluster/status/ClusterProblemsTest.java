@@ -294,8 +294,7 @@ class ClusterProblemsTest {
             overdue ->
                 assertThat(overdue)
                     .satisfies(problem(WARNING, DRAINED_NODE_OVERDUE, "web2"))
-                    .returns(
-                        "drained node has been unavailable for more than 15 minutes", Problem::text)
+                    .returns("node has been unavailable for more than 15 minutes", Problem::text)
                     .extracting(Problem::remedy)
                     .asString()
                     .endsWith("serf-handler remove web2"));
@@ -322,6 +321,24 @@ class ClusterProblemsTest {
                 node(3, web3, "svc=shop/web:80", "down=shop/web:80"),
                 node(4, ALIVE))),
         "drained since noon");
+  }
+
+  @Test
+  void aStartingInstanceIsANoteWhileAnotherIsHealthy() {
+    String web = "svc=shop/web:80";
+    Member starting = node(2, ALIVE, web, "down=shop/web:80");
+    reasons =
+        Map.of(
+            "web2",
+            Map.of(
+                "shop/web:80", "check failed at 2026-01-01T00:00:00Z: 503 (it may be starting)"));
+
+    assertThat(problems(node(1, ALIVE, web), starting))
+        .singleElement()
+        .satisfies(problem(NOTE, ProblemCode.INSTANCE_RESTARTING, "web2"));
+    assertThat(problems(node(1, ALIVE), starting))
+        .map(Problem::code)
+        .containsExactly(ProblemCode.SERVICE_DOWN);
   }
 
   @Test

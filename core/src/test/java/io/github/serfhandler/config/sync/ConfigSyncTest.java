@@ -20,6 +20,7 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.gossip.PeerMessages;
@@ -85,6 +86,7 @@ class ConfigSyncTest {
         new ConfigSync(
             new Scheduler(Clock.systemUTC(), now::get),
             settings,
+            new PeerPort(new SocketStore()),
             replica,
             new ConfigIndex(replica.store(), Clock.systemUTC()),
             client,

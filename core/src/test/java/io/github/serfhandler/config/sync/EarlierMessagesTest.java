@@ -13,6 +13,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.legacy.LegacyPeerFormat;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.json.JsonObject;
@@ -148,7 +149,14 @@ class EarlierMessagesTest {
     int requests = 0;
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (PeerServer server =
-        new PeerServer(Scheduler.SYSTEM, any, SECRET, peer.replica, peer.index, peer.log)) {
+        new PeerServer(
+            Scheduler.SYSTEM,
+            new PeerPort(new SocketStore()),
+            any,
+            SECRET,
+            peer.replica,
+            peer.index,
+            peer.log)) {
       peer.replica.share(Set.of("shop"));
       URI port = URI.create("http://" + PeerClient.text(server.address()) + PeerClient.PATH);
       for (int i = 0; i < lines.size(); i++) {

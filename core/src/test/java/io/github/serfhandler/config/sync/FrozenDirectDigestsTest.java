@@ -16,6 +16,7 @@ import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -68,6 +69,7 @@ class FrozenDirectDigestsTest {
                     Publisher.Limits.DEFAULT,
                     Optional.empty(),
                     Optional.empty()),
+                new PeerPort(new SocketStore()),
                 new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
                 new ConfigIndex(store, clock),
                 client,

@@ -13,6 +13,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
@@ -112,7 +113,14 @@ class FrozenPeerMessagesTest {
   private void assertSameResponse(PeerNode node, Captured captured) throws IOException {
     node.replica.share(Set.of("shop"));
     try (PeerServer server =
-            new PeerServer(Scheduler.SYSTEM, ANY_PORT, SECRET, node.replica, node.index, node.log);
+            new PeerServer(
+                Scheduler.SYSTEM,
+                new PeerPort(new SocketStore()),
+                ANY_PORT,
+                SECRET,
+                node.replica,
+                node.index,
+                node.log);
         Socket socket = new Socket(server.address().getAddress(), server.address().getPort())) {
       socket.setSoTimeout(30_000);
       socket.getOutputStream().write(captured.http().bytes());

@@ -9,6 +9,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.schedule.Scheduler;
@@ -69,7 +70,9 @@ final class PeerNode {
 
   PeerServer serve() {
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    PeerServer server = new PeerServer(Scheduler.SYSTEM, any, SECRET, replica, index, log);
+    PeerServer server =
+        new PeerServer(
+            Scheduler.SYSTEM, new PeerPort(new SocketStore()), any, SECRET, replica, index, log);
     replica.share(Set.of("shop"));
     return server;
   }

@@ -10,6 +10,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.schedule.Scheduler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -163,7 +164,13 @@ class PeerServerTest {
     assertThatThrownBy(
             () ->
                 new PeerServer(
-                    Scheduler.SYSTEM, address, PeerNode.SECRET, node.replica, node.index, node.log))
+                    Scheduler.SYSTEM,
+                    new PeerPort(new SocketStore()),
+                    address,
+                    PeerNode.SECRET,
+                    node.replica,
+                    node.index,
+                    node.log))
         .isInstanceOf(PeerException.class)
         .hasMessageContaining("cannot open the peer port 127.0.0.1:" + address.getPort())
         .hasMessageEndingWith("set peer.listen to an address of this machine and a free port");

@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FreePort;
@@ -33,6 +34,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +52,7 @@ import org.xbill.DNS.Type;
 /** Tests the server with real clients: dig, HAProxy and nginx. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DnsServerIT {
+  private static final CompletableFuture<?> OPEN = CompletableFuture.completedFuture(null);
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   @TempDir Path folder;
@@ -60,7 +63,8 @@ class DnsServerIT {
 
   @BeforeEach
   void start() throws IOException {
-    server = DnsServer.start(Scheduler.SYSTEM, DnsResponseTest.SETTINGS, log);
+    server =
+        DnsServer.start(Scheduler.SYSTEM, DnsResponseTest.SETTINGS, new SocketStore(), OPEN, log);
   }
 
   @AfterEach
@@ -387,7 +391,7 @@ class DnsServerIT {
             /* addressLimit= */ 0,
             /* refusesUnknownAddresses= */ false);
 
-    assertThatThrownBy(() -> DnsServer.start(Scheduler.SYSTEM, taken, log))
+    assertThatThrownBy(() -> DnsServer.start(Scheduler.SYSTEM, taken, new SocketStore(), OPEN, log))
         .isInstanceOf(BindException.class);
   }
 }

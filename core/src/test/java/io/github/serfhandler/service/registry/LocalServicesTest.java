@@ -1062,14 +1062,14 @@ class LocalServicesTest {
       node.checkLoop().start().forEach(check -> node.checkLoop().finish(check, refused));
     }
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
-    assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isTrue();
+    assertThat(node.service("proxy").orElseThrow().failure()).isEqualTo(Reason.Code.PORT_CLOSED);
 
     for (int run = 0; run < 4; run++) {
       clock.advance(Duration.ofSeconds(10));
       node.checkLoop().start().forEach(check -> node.checkLoop().finish(check, refused));
     }
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
-    assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isFalse();
+    assertThat(node.service("proxy").orElseThrow().failure()).isEqualTo(Reason.Code.CHECK_FAILED);
   }
 
   /** Otherwise services whose aliases form a cycle would never become healthy. */
@@ -2158,7 +2158,100 @@ class LocalServicesTest {
             Map.of(
                 "shop/db:1", Reason.of(Reason.Code.SET_BY_HAND),
                 "shop/jobs:9", Reason.since(Reason.Code.DRAINED, now, ""),
-                "shop/web:8080", Reason.since(Reason.Code.CHECK_FAILED, now, "503")));
+                "shop/web:8080", Reason.since(Reason.Code.STARTING, now, "503")));
+  }
+
+  @Test
+  void failuresCountAsAStartForTwoMinutesDespiteRepeatedRegistrations() {
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
+    assertThat(run(CheckResult.of(CRITICAL, "503"))).hasSize(1);
+    clock.advance(Duration.ofSeconds(119));
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
+    assertThat(only().failure()).isEqualTo(Reason.Code.STARTING);
+    assertThat(services.planIn()).isEqualTo(Duration.ofSeconds(1).toNanos());
+
+    clock.advance(Duration.ofSeconds(1));
+
+    assertThat(only().failure()).isEqualTo(Reason.Code.CHECK_FAILED);
+  }
+
+  @Test
+  void aFailureAfterASuccessIsNoStart() {
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
+    assertThat(run(CheckResult.of(PASSING, ""))).hasSize(1);
+    while (only().status() != CRITICAL) {
+      clock.advance(Duration.ofSeconds(1));
+      List<CheckTracker> unused = run(CheckResult.of(CRITICAL, "503"));
+    }
+    assertThat(only().failure()).isEqualTo(Reason.Code.CHECK_FAILED);
+  }
+
+  @Test
+  void aFailureFromBeforeTheRestartOfTheDaemonIsNoStart() {
+    services.registrar().register(web(8080, http(1)), Owner.TRUSTED);
+    services.adopt(
+        new ServiceTags(
+            Map.of("products", "shop", "svc", "shop/web:8080", "down", "shop/web:8080")));
+    assertThat(run(CheckResult.of(CRITICAL, "503"))).hasSize(1);
+    assertThat(only().failure()).isEqualTo(Reason.Code.CHECK_FAILED);
+  }
+
+  @Test
+  void aShutdownDrainsAllServicesUntilTheNextDaemon(@TempDir Path folder) {
+    LocalServices before = open(folder);
+    before.registrar().register(web(80), Owner.ANYBODY);
+    ServiceTags tags = new ServiceTags(Map.of("products", "shop", "svc", "shop/db:1"));
+    before.adopt(tags);
+
+    assertThat(before.drainer().apply(DrainRequest.SHUTDOWN).unsaved()).isEmpty();
+
+    assertThat(before.plan(tags).tags().entries("down")).contains("shop/web:80", "shop/db:1");
+    assertThat(before.services().get(0).unmaskedReason().code()).isEqualTo(Reason.Code.SHUTDOWN);
+    LocalServices after = open(folder);
+    after.drainer().endShutdown();
+    assertThat(after.services()).singleElement().returns(false, ServiceState::drained);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"*, true", "*, false", "shop/web, true", "shop/web, false"})
+  void otherDrainsSurviveAShutdown(String entry, boolean isEarlier, @TempDir Path folder) {
+    LocalServices before = open(folder);
+    before.registrar().register(web(80), Owner.TRUSTED);
+    before.adopt(EMPTY);
+    if (!isEarlier) {
+      DrainRequest.Outcome unused = before.drainer().apply(DrainRequest.SHUTDOWN);
+    }
+    before.drainer().drain(entry, "new disk", Owner.TRUSTED);
+    DrainRequest.Outcome unused = before.drainer().apply(DrainRequest.SHUTDOWN);
+
+    LocalServices after = open(folder);
+    after.drainer().endShutdown();
+
+    assertThat(after.services().get(0).unmaskedReason())
+        .returns(Reason.Code.DRAINED, Reason::code)
+        .returns("new disk", Reason::detail);
+  }
+
+  @Test
+  void endsTheShutdownThatAnEarlierReleaseStored(@TempDir Path folder) {
+    LocalServices before = open(folder);
+    before.registrar().register(web(80), Owner.TRUSTED);
+    DrainRequest.Outcome unused =
+        before
+            .drainer()
+            .apply(
+                new DrainRequest(
+                    null,
+                    /* inUse= */ false,
+                    "by the shutdown of the machine",
+                    /* keepsReason= */ true,
+                    /* mustExist= */ false));
+
+    LocalServices after = open(folder);
+    after.drainer().endShutdown();
+    after.save();
+
+    assertThat(open(folder).services()).singleElement().returns(false, ServiceState::drained);
   }
 
   @Test

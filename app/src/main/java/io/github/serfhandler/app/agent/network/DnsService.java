@@ -8,18 +8,17 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.network.dns.DnsServer;
 import io.github.serfhandler.network.dns.DnsSettings;
-import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,33 +27,25 @@ import org.jspecify.annotations.Nullable;
  * {@link #refresh} and {@link #close} must not run concurrently.
  */
 final class DnsService implements PortService {
+  private static final List<Setting<InetSocketAddress>> ADDRESSES =
+      List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE);
+
   private final Scheduler scheduler;
-  private final Settings settings;
-  private final Consumer<String> asked;
-  private final Map<Setting<InetSocketAddress>, Opener> openers = new LinkedHashMap<>();
+  private final NetworkServices network;
+  private final Map<Setting<InetSocketAddress>, Opener> openers = new ConcurrentHashMap<>();
+  private Settings settings = Settings.defaults();
 
   @GuardedBy("this")
-  private final List<DnsServer> servers = new ArrayList<>();
+  private final Map<Setting<InetSocketAddress>, DnsServer> servers = new HashMap<>();
 
   @GuardedBy("this")
   private @Nullable Snapshot latest;
 
-  /**
-   * Creates the service without opening its ports.
-   *
-   * @param asked receives the name of each service that is queried
-   */
-  DnsService(Scheduler scheduler, Settings settings, Metrics metrics, Consumer<String> asked) {
+  /** Creates the service without opening its ports. */
+  DnsService(Scheduler scheduler, NetworkServices network) {
     this.scheduler = scheduler;
-    this.settings = settings;
-    this.asked = asked;
-    for (Setting<InetSocketAddress> listen :
-        List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)) {
-      if (settings.get(listen).isPresent()) {
-        openers.put(listen, new Opener(listen));
-      }
-    }
-    metrics.source(
+    this.network = network;
+    network.metrics.source(
         "dns",
         sink ->
             sink.counter(
@@ -64,7 +55,22 @@ final class DnsService implements PortService {
   }
 
   private synchronized long queries() {
-    return servers.stream().mapToLong(DnsServer::queries).sum();
+    return servers.values().stream().mapToLong(DnsServer::queries).sum();
+  }
+
+  @Override
+  public synchronized void apply(Settings next) {
+    for (Setting<InetSocketAddress> listen : ADDRESSES) {
+      DnsServer server = servers.get(listen);
+      if (!next.get(listen).equals(settings.get(listen))) {
+        Optional.ofNullable(servers.remove(listen)).ifPresent(DnsServer::close);
+        openers.remove(listen);
+        next.get(listen).ifPresent(address -> openers.put(listen, new Opener(listen)));
+      } else if (server != null) {
+        server.configure(options(next, listen, server.address()));
+      }
+    }
+    settings = next;
   }
 
   @Override
@@ -84,21 +90,28 @@ final class DnsService implements PortService {
     DnsServer server =
         DnsServer.start(
             scheduler,
-            new DnsSettings(
-                address,
-                settings.value(SettingsTable.DNS_DOMAIN),
-                settings.value(SettingsTable.DNS_TTL),
-                settings.value(SettingsTable.DNS_NODE_TTL),
-                settings.value(SettingsTable.DNS_A_RECORD_LIMIT),
-                /* refusesUnknownAddresses= */ setting.equals(SettingsTable.DNS_BRIDGE)),
+            options(settings, setting, address),
+            network.sockets,
+            network.opening,
             NetworkServices.LOG);
-    server.onServiceRequested(asked);
-    add(server);
+    server.onServiceRequested(network.clusterMonitor.reach()::recordLookup);
+    add(setting, server);
     NetworkServices.LOG.log(Level.INFO, "DNS server listening at " + settings.text(setting));
   }
 
-  private synchronized void add(DnsServer server) {
-    servers.add(server);
+  private static DnsSettings options(
+      Settings settings, Setting<InetSocketAddress> listen, InetSocketAddress address) {
+    return new DnsSettings(
+        address,
+        settings.value(SettingsTable.DNS_DOMAIN),
+        settings.value(SettingsTable.DNS_TTL),
+        settings.value(SettingsTable.DNS_NODE_TTL),
+        settings.value(SettingsTable.DNS_A_RECORD_LIMIT),
+        /* refusesUnknownAddresses= */ listen.equals(SettingsTable.DNS_BRIDGE));
+  }
+
+  private synchronized void add(Setting<InetSocketAddress> setting, DnsServer server) {
+    servers.put(setting, server);
     if (latest != null) {
       server.updateSnapshot(latest);
     }
@@ -107,7 +120,7 @@ final class DnsService implements PortService {
   @Override
   public synchronized void read(Snapshot next) {
     latest = next;
-    servers.forEach(server -> server.updateSnapshot(next));
+    servers.values().forEach(server -> server.updateSnapshot(next));
   }
 
   @Override
@@ -117,6 +130,6 @@ final class DnsService implements PortService {
 
   @Override
   public synchronized void close() {
-    servers.forEach(DnsServer::close);
+    servers.values().forEach(DnsServer::close);
   }
 }

@@ -15,10 +15,13 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.network.ui.LocalStatus;
+import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Scheduler;
@@ -26,13 +29,15 @@ import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,20 +45,23 @@ import org.jspecify.annotations.Nullable;
  * The daemon's listeners for the API and DNS, which serve the latest snapshot even while the Serf
  * agent is unavailable. Thread-safe.
  *
- * <p>A listener stays open across a reload unless its own settings have changed. A background
- * thread opens the listeners and retries while a port is in use. If none is configured, no thread
- * is started and no library is loaded.
+ * <p>A listener stays open across a reload unless its own address has changed. A background thread
+ * opens the listeners and retries while a port is in use. If none is configured, no thread is
+ * started and no library is loaded.
  */
 public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
   static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
 
-  private final Scheduler scheduler;
-  private final List<Port> ports =
-      List.of(
-          new Port("api", List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET)),
-          new Port("dns", List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)));
+  /** How long requests wait for the first response of a Serf agent that hangs. */
+  private static final long OPENING_SECONDS = 10;
 
-  // ApiService reads the fields that are not private.
+  /** DNS comes first, so that it is current when a blocking query returns. */
+  private final List<Port> ports;
+
+  /** The listening sockets of this process. */
+  public final SocketStore sockets = new SocketStore();
+
+  // The services read the fields that are not private.
   final Metrics metrics;
   final LocalServices services;
   final LocalConfiguration configuration;
@@ -64,6 +72,11 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private final Trigger updates = new Trigger();
 
   private volatile Settings settings = Settings.defaults();
+  private volatile Settings applied = settings;
+
+  /** Completes when there is a first snapshot, or no hope of one. Requests wait until then. */
+  volatile CompletableFuture<@Nullable Void> opening = CompletableFuture.completedFuture(null);
+
   volatile @Nullable Snapshot latest;
   volatile Supplier<CompletionStage<?>> served = () -> CompletableFuture.completedFuture(null);
   volatile Supplier<Duration> silence = () -> Duration.ZERO;
@@ -97,7 +110,6 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
       ProblemList problems,
       ClusterMonitor clusterMonitor,
       History history) {
-    this.scheduler = scheduler;
     this.worker = scheduler.worker(Activity.NETWORK_SERVICES);
     this.history = history;
     this.metrics = metrics;
@@ -105,6 +117,41 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     this.configuration = configuration;
     this.problems = problems;
     this.clusterMonitor = clusterMonitor;
+    this.ports =
+        List.of(
+            new Port(
+                first -> new DnsService(scheduler, this),
+                List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)),
+            new Port(
+                first -> new ApiService(scheduler, first, this),
+                List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET)));
+  }
+
+  /** Takes over from the previous process. Call it before {@link #apply}. */
+  public void start(Map<String, String> environment) throws InterruptedException {
+    opening = new CompletableFuture<>();
+    opening.completeOnTimeout(null, OPENING_SECONDS, TimeUnit.SECONDS);
+    try {
+      sockets.inherit(environment);
+    } catch (IOException e) {
+      logSocketFailure(e);
+    }
+  }
+
+  private static void logSocketFailure(IOException e) {
+    String summary = "DNS and the API refuse requests while serf-handler restarts";
+    String message =
+        "%s, because systemd cannot keep their sockets: %s; check that perl is installed";
+    LOG.log(
+        Level.WARNING,
+        Incident.fallback(
+            ProblemCode.PROGRAM_MISSING, summary, message.formatted(summary, e.getMessage())));
+  }
+
+  /** Returns whether each listener has the latest settings, or has failed to open with them. */
+  @SuppressWarnings("ReferenceEquality") // Each reload has its own object.
+  public boolean isApplied() {
+    return applied == settings;
   }
 
   /** Serves requests from this backend instead of the previous one. */
@@ -139,9 +186,20 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     settings = next;
     if (worker.isStarted()) {
       worker.signal();
-    } else if (ports.stream().anyMatch(port -> port.listenSetting(next) != null)) {
+    } else if (ports.stream().anyMatch(port -> port.isEnabled(next))) {
       worker.start(this::update, LOG);
+    } else {
+      finishUpdate(next);
     }
+  }
+
+  private void finishUpdate(Settings done) {
+    try {
+      sockets.closeUnused();
+    } catch (IOException e) {
+      logSocketFailure(e);
+    }
+    applied = done;
   }
 
   /**
@@ -151,20 +209,34 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private long update() {
     Settings now = settings;
     long next = WorkerThread.NEVER;
-    for (Port port : ports) {
-      next = Math.min(next, port.update(now));
+    try {
+      for (Port port : ports) {
+        next = Math.min(next, port.update(now));
+      }
+    } finally {
+      finishUpdate(now);
     }
     updates.fire();
     return next;
   }
 
+  /** Passes the latest snapshot to a new service. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+  void showLatest(PortService service) {
+    // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.
+    for (Snapshot shown = null; shown != latest; ) {
+      shown = latest;
+      if (shown != null) {
+        service.read(shown);
+      }
+    }
+  }
+
   @Override
   public void read(Snapshot snapshot) {
     latest = snapshot;
-    // DNS goes first, so that it is current when a blocking query returns.
-    for (int i = ports.size() - 1; i >= 0; i--) {
-      ports.get(i).service.read(snapshot);
-    }
+    ports.forEach(port -> port.service.listener().read(snapshot));
+    opening.complete(null);
   }
 
   @Override
@@ -174,121 +246,86 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   /** Forwards a Serf user event to the services. */
   public void received(UserEvent event) {
-    ports.forEach(port -> port.service.received(event));
+    ports.forEach(port -> port.service.listener().received(event));
   }
 
   @Override
   public void reached() {
-    ports.forEach(port -> port.service.reached());
+    ports.forEach(port -> port.service.listener().reached());
   }
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    ports.forEach(port -> port.service.lost(reason, wasReachable));
+    ports.forEach(port -> port.service.listener().lost(reason, wasReachable));
+    opening.complete(null);
   }
 
   @Override
   public void changed(Key key, Version version) {
-    ports.forEach(port -> port.service.changed(key, version));
+    ports.forEach(port -> port.service.listener().changed(key, version));
   }
 
   @Override
   public void rejected(Key key, Version version, String reason) {
-    ports.forEach(port -> port.service.rejected(key, version, reason));
+    ports.forEach(port -> port.service.listener().rejected(key, version, reason));
   }
 
   /** Returns which ports cannot be opened, and why. */
   public List<Problem> problems() {
     updates.track();
-    return ports.stream().flatMap(port -> port.problems().stream()).toList();
+    return ports.stream().flatMap(port -> port.service.problems().stream()).toList();
   }
 
-  /** Closes all ports; idempotent. */
+  /** Closes all ports, after passing them on to the next process if that is possible. */
   @Override
   public void close() {
     worker.close();
+    try {
+      sockets.handOver();
+    } catch (IOException e) {
+      logSocketFailure(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    opening.complete(null);
     ports.forEach(Port::close);
     configuration.close();
   }
 
-  /**
-   * One network service, which is enabled by any of its listen settings and configured by its
-   * settings group.
-   */
+  /** One network service, which is enabled by any of its listen settings. */
   private final class Port {
-    private static final PortService CLOSED = () -> {};
-
-    private final String group;
+    private final Function<Settings, PortService> factory;
     private final List<Setting<?>> listenSettings;
-    private volatile @Nullable Opener opener;
-    private Settings applied = Settings.defaults();
-    private volatile PortService service = CLOSED;
+    private @Nullable Settings current;
+    private volatile PortService service = PortService.CLOSED;
     private boolean closed;
 
-    Port(String group, List<Setting<?>> listenSettings) {
-      this.group = group;
+    Port(Function<Settings, PortService> factory, List<Setting<?>> listenSettings) {
+      this.factory = factory;
       this.listenSettings = listenSettings;
     }
 
-    /** Returns the first listen setting that is set; null if the service is disabled. */
-    @Nullable Setting<?> listenSetting(Settings next) {
-      return listenSettings.stream()
-          .filter(setting -> next.get(setting).isPresent())
-          .findFirst()
-          .orElse(null);
+    boolean isEnabled(Settings next) {
+      return listenSettings.stream().anyMatch(setting -> next.get(setting).isPresent());
     }
 
-    /** Returns whether the port must be opened again after a change of this setting. */
-    private boolean uses(String key) {
-      // The API shows the configuration, the files and the name of the cluster.
-      return key.startsWith(group + ".")
-          || (group.equals("api")
-              && (List.of("conf_dir", "config.fleet").contains(key) || key.startsWith("files.")));
-    }
-
+    @SuppressWarnings("ReferenceEquality") // Each reload has its own settings.
     synchronized long update(Settings next) {
-      if (closed) {
-        return WorkerThread.NEVER;
-      }
-      if (next.changesSince(applied).stream().anyMatch(this::uses)) {
+      if (closed || !isEnabled(next)) {
         PortService old = service;
-        service = CLOSED;
+        service = PortService.CLOSED;
         old.close();
-        opener = null;
-      }
-      applied = next;
-      Setting<?> setting = listenSetting(next);
-      if (setting == null) {
-        opener = null;
         return WorkerThread.NEVER;
       }
-      Opener open = opener == null ? new Opener(setting) : opener;
-      opener = open;
-      long retry = open.open(next, () -> start(next));
-      return Math.min(retry, service.refresh());
-    }
-
-    @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
-    private void start(Settings next) throws IOException {
-      PortService opened =
-          group.equals("api")
-              ? new ApiService(scheduler, next, NetworkServices.this)
-              : new DnsService(scheduler, next, metrics, clusterMonitor.reach()::recordLookup);
-      service = opened;
-      // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.
-      for (Snapshot shown = null; shown != latest; ) {
-        shown = latest;
-        if (shown != null) {
-          opened.read(shown);
-        }
+      if (service == PortService.CLOSED) {
+        service = factory.apply(next);
+        showLatest(service.listener());
       }
-    }
-
-    List<Problem> problems() {
-      Opener current = opener;
-      List<Problem> found = new ArrayList<>(service.problems());
-      found.addAll(current == null ? List.of() : current.problems());
-      return found;
+      if (next != current) {
+        service.apply(next);
+        current = next;
+      }
+      return service.refresh();
     }
 
     synchronized void close() {

@@ -86,6 +86,10 @@ final class Opener {
     }
   }
 
+  boolean isOpen() {
+    return isOpen;
+  }
+
   /** Returns why the listener could not be opened; empty if it is open. Thread-safe. */
   List<Problem> problems() {
     return problems;

@@ -19,6 +19,8 @@ import io.github.serfhandler.app.doctor.SerfStartCheck;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
@@ -32,11 +34,14 @@ import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +58,14 @@ public final class ClusterStatusCommand {
   private static final Duration WATCH_INTERVAL = Duration.ofSeconds(5);
 
   private static final Duration WAIT_POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /** How long a restart of the local Serf agent or daemon may take before it is reported. */
+  private static final Duration RESTART_TIME = Duration.ofSeconds(10);
+
+  private static final Set<ProblemCode> RESTART_SYMPTOMS =
+      EnumSet.of(
+          ProblemCode.SERF_UNAVAILABLE, ProblemCode.DAEMON_UNAVAILABLE, ProblemCode.NODE_ISOLATED);
+
   private static final int WIDTH = 80;
 
   /** Indentation of the text beside the severity column. */
@@ -108,7 +121,7 @@ public final class ClusterStatusCommand {
       invocation.note(SetupAdvice.of(invocation.settings()).orElseGet(agent::notRunningWarning));
     }
     if (!invocation.value(WATCH)) {
-      ClusterReport report = awaited == null ? read(Optional.empty()) : awaited;
+      ClusterReport report = awaited == null ? readAfterRestart() : awaited;
       print(report);
       return report.isHealthy() ? ExitStatus.DONE : ExitStatus.FAILED;
     }
@@ -160,6 +173,32 @@ public final class ClusterStatusCommand {
       }
       wait.resumed(System.nanoTime());
     }
+  }
+
+  /** Reads the state, and reads it again while its problems may be those of a local restart. */
+  private ClusterReport readAfterRestart() throws InterruptedException {
+    Poller poller = new Poller(RESTART_TIME, WAIT_POLL_INTERVAL);
+    while (true) {
+      try {
+        ClusterReport report = read(Optional.empty());
+        if (report.problems().stream().noneMatch(one -> RESTART_SYMPTOMS.contains(one.code()))
+            || !isRestarting()
+            || !poller.awaitRetry()) {
+          return report;
+        }
+      } catch (FailedException | SerfException e) {
+        if (!isRestarting() || !poller.awaitRetry()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean isRestarting() throws InterruptedException {
+    Machine machine = Machine.local();
+    return machine.hasSystemd()
+        && (machine.isRestarting(NodeFiles.SERF_UNIT, RESTART_TIME)
+            || machine.isRestarting(NodeFiles.DAEMON_UNIT, RESTART_TIME));
   }
 
   private ClusterReport read(Optional<Duration> proof) {

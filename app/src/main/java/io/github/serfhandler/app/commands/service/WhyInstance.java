@@ -226,6 +226,8 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       return "to put it back into rotation, run"
           + there
           + known.index.undrainCommand(node, service);
+    } else if (reason.code() == Code.SHUTDOWN) {
+      return "it returns to rotation when its checks pass after the next boot";
     } else if (reason.code() == Code.SET_BY_HAND) {
       return "remove it from the Serf agent's configuration, then run"
           + there

@@ -6,7 +6,6 @@ import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.publish.LastCopies;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -19,8 +18,6 @@ import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.membership.NodeRemovals;
-import io.github.serfhandler.service.registry.DrainRequest;
-import io.github.serfhandler.service.registry.Drainer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -28,7 +25,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * {@code leave}: takes this machine out of its cluster. It also completes an interrupted run, and
@@ -39,9 +35,7 @@ public final class LeaveCommand {
       Setting.ofSwitch("--yes", "confirm that this machine is to leave the cluster");
 
   private static final Setting<Boolean> AT_SHUTDOWN =
-      Setting.ofSwitch("--at-shutdown", "used by an ephemeral node; leaves until the next boot");
-
-  private static final Duration SHUTDOWN_QUERY_TIMEOUT = Duration.ofSeconds(1);
+      Setting.ofSwitch("--at-shutdown", "used by a systemd unit; drains until the next boot");
 
   private final Invocation invocation;
   private final CommandTable commands;
@@ -62,14 +56,16 @@ public final class LeaveCommand {
             "leave",
             "drains this machine and takes it out of the cluster",
             invocation -> run(invocation, commands, Machine.local()))
-        .options(YES, AT_SHUTDOWN);
+        .options(YES, AT_SHUTDOWN)
+        // An unfinished edit of the settings must not keep a shutdown from being announced.
+        .ifSettingsAreWrong(Command.WrongSettings.REPORT);
   }
 
   private static int run(Invocation invocation, CommandTable commands, Machine machine)
       throws IOException, InterruptedException {
     if (invocation.value(AT_SHUTDOWN)) {
       machine.requireNodeControl("leave");
-      new LeaveCommand(invocation, commands, machine).leaveUntilBoot();
+      new LeaveCommand(invocation, commands, machine).announceShutdown();
       return ExitStatus.DONE;
     }
     if (!invocation.value(YES)) {
@@ -93,27 +89,13 @@ public final class LeaveCommand {
     return ExitStatus.DONE;
   }
 
-  /** Drains an ephemeral node and makes Serf leave, but keeps the keys for the next boot. */
-  private void leaveUntilBoot() throws IOException, InterruptedException {
-    if (node.setup().filter(NodeSetup::isEphemeral).isEmpty() || !machine.mayBeShuttingDown()) {
-      invocation.print("nothing to do, because this is not the shutdown of an ephemeral node");
+  private void announceShutdown() throws InterruptedException {
+    if (!machine.mayBeShuttingDown()) {
+      invocation.print("nothing to do, because the machine is not shutting down");
       return;
     }
-    DrainRequest request =
-        new DrainRequest(
-            null,
-            /* inUse= */ false,
-            Drainer.SHUTDOWN,
-            /* keepsReason= */ true,
-            /* mustExist= */ false);
-    if (new AgentClient(node.settings()).order(request).isPresent()) {
-      drain(machine.isContainer() ? "--timeout=3s" : "--timeout=20s");
-    }
-    try (SerfClient client = node.inspector().client()) {
-      LastCopies.warnBeforeLeave(invocation.with(node.settings()), client, SHUTDOWN_QUERY_TIMEOUT);
-      client.leave();
-    }
-    invocation.print("left the cluster");
+    boolean isEphemeral = node.setup().filter(NodeSetup::isEphemeral).isPresent();
+    new Shutdown(invocation.with(node.validSettings()), isEphemeral, machine.isContainer()).run();
   }
 
   private void leave(Transaction transaction) throws IOException, InterruptedException {
@@ -136,7 +118,7 @@ public final class LeaveCommand {
           "this node is not connected, so the other nodes cannot be told; if they report it as failed, run on one of them: serf-handler remove "
               + name);
     }
-    ShutdownUnit.apply(machine, transaction, /* isWanted= */ false);
+    ShutdownUnit.remove(machine, transaction);
     transaction.stop(NodeFiles.DAEMON_UNIT);
     transaction.disable(NodeFiles.DAEMON_UNIT);
     transaction.disable(NodeFiles.SERF_UNIT);
@@ -158,10 +140,8 @@ public final class LeaveCommand {
     }
   }
 
-  private void drain(String... options) {
-    String[] words =
-        Stream.concat(Stream.of("drain", "--wait"), Stream.of(options)).toArray(String[]::new);
-    if (command(invocation.err(), words) != ExitStatus.DONE) {
+  private void drain() {
+    if (command(invocation.err(), "drain", "--wait") != ExitStatus.DONE) {
       invocation.warn("the drain is incomplete; leaving the cluster anyway");
     }
   }

@@ -11,7 +11,6 @@ import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
-import io.github.serfhandler.app.setup.ShutdownUnit;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -94,7 +93,6 @@ record NodeChange(
                 connected.map(Member::name).ifPresent(this::retire);
               }
               node.enable(transaction);
-              ShutdownUnit.apply(machine, transaction, setup.isEphemeral());
             });
     if (isCutOff && !options.isDryRun()) {
       invocation().progress("the machine is set up; waiting for the other members");
