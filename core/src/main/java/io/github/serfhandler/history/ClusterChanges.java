@@ -2,6 +2,7 @@ package io.github.serfhandler.history;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.Verdict;
@@ -13,6 +14,7 @@ import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,9 +48,12 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
   /** Describes all changes. For the first snapshot, it describes only what is not normal. */
   @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
   void describe() {
+    Set<String> unlisted = new TreeSet<>();
+    for (Snapshot one : List.of(before, after)) {
+      one.allZones().retained().forEach(kept -> unlisted.add(kept.instance().node()));
+    }
     boolean isGuarded =
-        Stream.of(before, after)
-            .anyMatch(one -> !one.unreachable().isEmpty() || !one.allZones().retained().isEmpty());
+        !unlisted.isEmpty() || !before.unreachable().isEmpty() || !after.unreachable().isEmpty();
     for (Node node : after.nodes()) {
       Node old = before.node(node.name()).orElse(null);
       if (before.lost().containsKey(node.name())
@@ -60,15 +65,16 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
       }
       // Other nodes decide whether an instance that is down fails open.
       if (old != node || isGuarded || !node.down().isEmpty()) {
-        describeInstances(node.name(), states(before, old), states(after, node));
+        describeInstances(node.name());
       }
     }
     for (Node old : before.nodes()) {
       if (after.node(old.name()).isEmpty() && old.status() != MemberStatus.LEFT) {
         add(Kind.LEFT, old, "is no longer in the member list");
-        describeInstances(old.name(), states(before, old), Map.of());
+        unlisted.add(old.name());
       }
     }
+    unlisted.stream().filter(name -> after.node(name).isEmpty()).forEach(this::describeInstances);
   }
 
   private boolean isFirst() {
@@ -126,7 +132,9 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
     }
   }
 
-  private void describeInstances(String node, Map<String, State> old, Map<String, State> now) {
+  private void describeInstances(String node) {
+    Map<String, State> old = states(before, node);
+    Map<String, State> now = states(after, node);
     String arrival = before.node(node).isPresent() ? "it was registered" : "its node has joined";
     boolean wasAlive =
         before.node(node).filter(one -> one.status() == MemberStatus.ALIVE).isPresent();
@@ -184,7 +192,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
    */
   void describeMissed(Map<String, Change> earlier, boolean isSettled) {
     for (String node : earlier.values().stream().map(Change::node).distinct().toList()) {
-      for (var one : states(after, after.node(node).orElse(null)).entrySet()) {
+      for (var one : states(after, node).entrySet()) {
         State state = one.getValue();
         String reason = state.reason.isEmpty() ? "it is healthy" : state.reason;
         String what = (state.isIn ? "is in" : "is out of") + " rotation: " + reason + MISSED;
@@ -207,32 +215,38 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
   }
 
   /** Returns the states of a node's instances by endpoint, and by ID where they share one. */
-  private static Map<String, State> states(Snapshot snapshot, @Nullable Node node) {
-    if (node == null) {
-      return Map.of();
-    }
+  private static Map<String, State> states(Snapshot snapshot, String node) {
     Map<String, State> states = new LinkedHashMap<>();
-    for (ServiceRegistration service : node.services()) {
-      List<NamedInstance> ids = NamedInstance.of(node.name(), service);
-      states.put(
-          service.toString(),
-          state(
-              snapshot,
-              node,
-              service,
-              ids.size() == 1 ? ids.get(0) : new NamedInstance("", "", Reason.NONE)));
+    for (Instance instance : instances(snapshot, node)) {
+      ServiceRegistration service = instance.source();
+      List<NamedInstance> ids = NamedInstance.of(node, service);
+      NamedInstance only = ids.size() == 1 ? ids.get(0) : new NamedInstance("", "", Reason.NONE);
+      states.putIfAbsent(service.toString(), state(snapshot, instance, only));
       if (ids.size() > 1) {
         ids.forEach(
-            id -> states.put(service + " " + id.name(), state(snapshot, node, service, id)));
+            id -> states.putIfAbsent(service + " " + id.name(), state(snapshot, instance, id)));
       }
     }
     return states;
   }
 
-  private static State state(
-      Snapshot snapshot, Node node, ServiceRegistration service, NamedInstance id) {
+  /** Returns what a node announces, and then what stays in rotation without an announcement. */
+  private static List<Instance> instances(Snapshot snapshot, String name) {
+    List<Instance> all = new ArrayList<>();
+    snapshot
+        .node(name)
+        .ifPresent(node -> node.services().forEach(one -> all.add(node.instance(one))));
+    Stream<Instance> kept =
+        name.equals(snapshot.self())
+            ? snapshot.allZones().all().stream()
+            : snapshot.allZones().retained().stream().map(RetainedInstance::instance);
+    kept.filter(one -> one.node().equals(name)).forEach(all::add);
+    return all;
+  }
+
+  private static State state(Snapshot snapshot, Instance instance, NamedInstance id) {
+    ServiceRegistration service = instance.source();
     String name = service.path();
-    Instance instance = node.instance(service);
     Verdict verdict = snapshot.verdict(instance);
     boolean isIn = verdict.isPassing();
     Reason reason =
@@ -247,7 +261,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
       return new State(name, id.name(), true, "guard", "the mass-loss guard retains it");
     } else if (verdict.rule() == Verdict.Rule.NODE_GONE) {
       String what =
-          switch (node.status()) {
+          switch (snapshot.node(instance.node()).map(Node::status).orElse(MemberStatus.NONE)) {
             case FAILED -> "failed";
             case LEAVING, LEFT -> "left";
             default -> "is no longer in the member list";

@@ -9,6 +9,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
@@ -130,6 +132,45 @@ class HistoryTest {
             "web1: shop/web:80 left rotation: its node failed",
             "web1 rejoined",
             "web1: shop/web:80 entered rotation: its node is back");
+  }
+
+  /** Shows a member list, and optionally an instance of web1 that the mass-loss guard retains. */
+  private void showRetained(boolean isRetained, Member... others) {
+    history.open(folder);
+    List<Member> members = new ArrayList<>(List.of(others));
+    members.add(member("web2", ALIVE));
+    Catalog announced = Catalog.of(List.of(member("web1", ALIVE, "svc=shop/web:80")));
+    View view = announced.view(ProductSubscription.of(List.of("shop"), List.of()));
+    RetainedInstance kept = new RetainedInstance("shop", "web", view.all().get(0), Instant.MAX);
+    view = isRetained ? new View(view.products(), List.of(kept)) : View.EMPTY;
+    recorder.snapshot(new Snapshot("web2", Catalog.of(members), view, Map.of()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void recordsARetainedInstanceAsInRotation(boolean isMember, boolean returns) {
+    Member announcing = member("web1", ALIVE, "svc=shop/web:80");
+    Member[] silent = isMember ? new Member[] {member("web1", ALIVE)} : new Member[0];
+    showRetained(false, announcing);
+    showRetained(true, silent);
+    showRetained(true, silent);
+    showRetained(false, returns ? new Member[] {announcing} : silent);
+    assertThat(texts())
+        .filteredOn(text -> text.contains("rotation"))
+        .map(text -> text.replaceAll(".*:80 (.*) rotation.*", "$1"))
+        .containsExactly("stays in", returns ? "stays in" : "left");
+  }
+
+  @Test
+  void recordsNothingIfOnlyTheOwnTagsAreLost() {
+    history.open(folder);
+    Catalog tagged = Catalog.of(List.of(member("web2", ALIVE, "svc=shop/web:80")));
+    View view = tagged.view(ProductSubscription.of(List.of("shop"), List.of()));
+    Catalog untagged = Catalog.of(List.of(member("web2", ALIVE)));
+    for (Catalog catalog : List.of(tagged, untagged, tagged)) {
+      recorder.snapshot(new Snapshot("web2", catalog, view, Map.of()));
+    }
+    assertThat(texts()).isEmpty();
   }
 
   /** Blocks the history's task, as a stalled disk does, until the result is counted down. */
