@@ -47,7 +47,8 @@ final class Modules {
     SourceModule sources = modules.add(new SourceModule(context, config));
     modules.add(new MetadataModule(context, config, replication.exchange.local()));
     modules.add(new RequestModule(context));
-    modules.add(new SuspectModule(context, config.replica, handlers.handlers.queries()));
+    modules.add(
+        new SuspectModule(context, config.replica, handlers.handlers.queries(), files.files));
     modules.add(new QueryModule(context, handlers.handlers, files.files));
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);

@@ -4,13 +4,14 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.status.SuspectChanges;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.service.definition.LocalService;
 import java.time.Duration;
-import java.util.stream.Collectors;
+import java.util.List;
 
 /** Reports the configuration changes that preceded the failure of a service. */
 final class SuspectModule implements AgentModule {
@@ -20,16 +21,20 @@ final class SuspectModule implements AgentModule {
   private final StateFile file;
   private JsonValue saved;
 
-  SuspectModule(Context context, Replica replica, NodeQueries queries) {
+  SuspectModule(Context context, Replica replica, NodeQueries queries, ManagedFiles files) {
     this.suspects = context.state().cluster().suspects();
     this.replica = replica;
     this.queries = queries;
     this.file = context.stateFile(SuspectChanges.FILE);
     this.saved = file.read(JsonObject.EMPTY, suspects::restore);
+    List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
+    context.state().services().registrar().onFailure(suspects::failed);
     suspects.configure(
-        context.settings().value(SettingsTable.SERVICES).stream()
-            .map(LocalService::name)
-            .collect(Collectors.toSet()));
+        key ->
+            files.dependsOn(key.toString())
+                || replica.store().readers().isWatched(key)
+                || rules.stream()
+                    .anyMatch(one -> one.run().isPresent() && one.match().matches(key)));
   }
 
   @Override

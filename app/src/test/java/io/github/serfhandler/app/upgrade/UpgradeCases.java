@@ -476,7 +476,7 @@ abstract class UpgradeCases {
       assertThat(changes)
           .content()
           .contains("\"key\":\"shop/db\"", "shop/stream")
-          .doesNotContain("shop/retired");
+          .doesNotContainPattern("shop/retired[^}]*\"since\":[1-9]");
     }
   }
 

@@ -17,7 +17,6 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
@@ -43,8 +42,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * Names the configuration change that preceded the failure of a service on this node. Thread-safe.
@@ -65,9 +64,6 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
 
   private static final long WINDOW_MILLIS = Duration.ofMinutes(15).toMillis();
   private static final long RETENTION_MILLIS = Duration.ofDays(1).toMillis();
-
-  /** How long an instance may be missing or have a closed port, since changes cause restarts. */
-  private static final long RESTART_MILLIS = 10_000;
 
   /** How long a node needs to catch up on versions that it missed. Versions carry no time. */
   private static final long CATCH_UP_MILLIS = 10_000;
@@ -112,34 +108,26 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   @GuardedBy("this")
   private Catalog catalog = Catalog.EMPTY;
 
-  /** The names of the services in the settings, without their products. */
-  @GuardedBy("this")
-  private Set<String> configured = Set.of();
-
-  /**
-   * The services that the last reload or restart removed from the settings, and that are still
-   * listed.
-   */
-  @GuardedBy("this")
-  private final Set<String> withdrawn = new HashSet<>();
+  private volatile Predicate<Key> isUsed = key -> false;
 
   SuspectChanges(InstantSource clock) {
     this.clock = clock;
     DiskAccess.forbidUnder(this);
   }
 
-  /** Sets the names of the services in the settings. Removing one there is not a failure. */
-  public synchronized void configure(Set<String> names) {
-    withdrawn.clear();
-    for (String service : services.keySet()) {
-      String name = service.substring(service.indexOf('/') + 1);
-      if (configured.contains(name) && !names.contains(name)) {
-        withdrawn.add(service);
-      }
-    }
-    services.keySet().removeAll(withdrawn);
-    configured = Set.copyOf(names);
-    inputs.fire();
+  /**
+   * Applies new settings, which may retire services.
+   *
+   * @param usedKeys tests whether a file, a rule or a program on this node reacts to a key
+   */
+  public synchronized void configure(Predicate<Key> usedKeys) {
+    isUsed = usedKeys;
+    services.values().forEach(InstanceLoss::trustRemovals);
+  }
+
+  /** Notes that an instance of a service such as {@code shop/web} is removed for a failure. */
+  public synchronized void failed(String service) {
+    services.computeIfAbsent(service, any -> new InstanceLoss()).distrustRemovals(clock.millis());
   }
 
   /** Follows the subscription and the local instances. Does not block. */
@@ -160,8 +148,6 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
       services.computeIfAbsent(name, any -> new InstanceLoss());
       states.computeIfAbsent(name, any -> new ArrayList<>()).addAll(states(self, one));
     }
-    withdrawn.retainAll(states.keySet());
-    services.keySet().removeAll(withdrawn);
     services.forEach((name, loss) -> loss.observe(states.getOrDefault(name, List.of()), now));
     List<?> next = List.of(states, snapshot.subscription().products());
     if (!next.equals(observed)) {
@@ -189,6 +175,13 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
   @Override
   public void changed(Key key, Version version) {
     add(key, version, /* isRenewal= */ false);
+    if (isUsed.test(key)) {
+      distrustRemovals();
+    }
+  }
+
+  private synchronized void distrustRemovals() {
+    services.values().forEach(loss -> loss.distrustRemovals(clock.millis()));
   }
 
   @Override
@@ -355,9 +348,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     List<Problem> problems = new ArrayList<>();
     for (Map.Entry<String, InstanceLoss> service : services.entrySet()) {
       long since = service.getValue().since();
-      if (since > 0
-          && (service.getValue().hasUnhealthy()
-              || isDue(since + RESTART_MILLIS - clock.millis()))) {
+      if (since > 0 && isDue(service.getValue().confirmedAt() - clock.millis())) {
         explain(service.getKey(), since, subscribed.keySet()).ifPresent(problems::add);
       }
     }
@@ -423,7 +414,6 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     return JsonObject.builder()
         .put("changes", Json.toArray(changes, RecentChange::json))
         .put("services", Json.toObject(services, InstanceLoss::json))
-        .put("configured", JsonArray.ofTexts(List.copyOf(new TreeSet<>(configured))))
         .build();
   }
 
@@ -432,11 +422,6 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     if (catalog.nodes().isEmpty() && changes.isEmpty() && saved.member("changes").isPresent()) {
       changes.addAll(Json.toList(saved.required("changes"), RecentChange::parse));
       services.putAll(Json.toMap(saved.required("services"), InstanceLoss::parse));
-      configured =
-          saved
-              .member("configured")
-              .map(names -> Set.copyOf(Json.toList(names, JsonValue::asText)))
-              .orElse(Set.of());
     }
     return saved;
   }

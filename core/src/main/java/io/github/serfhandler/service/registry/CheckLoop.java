@@ -90,7 +90,7 @@ final class CheckLoop {
       isChanged |= checks.start(one, drained, due);
       if (checks.removalIn(one) == 0) {
         reportExpiry(one);
-        boolean unused = services.registrar().remove(one.id());
+        services.registrar().expire(one);
       }
     }
     isChanged |= announcer.failOpen.update(services.now());

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,8 @@ public final class Registrar {
   private final Drains drains;
   private final AnnouncedTags tags;
   private final Announcer announcer;
+
+  private volatile Consumer<String> failures = service -> {};
 
   Registrar(
       LocalServices services,
@@ -183,12 +186,27 @@ public final class Registrar {
     }
   }
 
+  /**
+   * Sets the listener for the services, such as {@code shop/web}, that lose an instance through a
+   * crash or an expiry. It runs before the removal, and must not block or call the registry.
+   */
+  public void onFailure(Consumer<String> listener) {
+    failures = listener;
+  }
+
+  /** Removes a service that has been unhealthy for too long. Call it in a transaction. */
+  void expire(Registration one) {
+    failures.accept(one.name());
+    boolean unused = remove(one.id());
+  }
+
   /** Notes that the container of a service has crashed, which fails a {@link HealthGate}. */
   public void crashed(String id, String reason) {
     services.update(
         () -> {
           Registration found = registrations.find(id);
           if (found != null && drains.of(found).isEmpty()) {
+            failures.accept(found.name());
             registrations.crashes =
                 registrations.crashes.with(found.name(), reason, services.now());
           }

@@ -40,6 +40,8 @@ class SuspectChangesTest {
   private static final String UP = "svc=shop/web:80";
   private static final String DOWN = "down=shop/web:80";
   private static final String FAILED = "check failed at 2026-01-01T00:00:00Z: status 500";
+  private static final String CLOSED =
+      "check failed at 2026-01-01T00:00:00Z: refused (it may be restarting)";
   private static final String DRAINED = "drained since 2026-01-01T00:00:00Z";
   private static final Key DB = new Key("shop", "db");
 
@@ -52,6 +54,7 @@ class SuspectChangesTest {
   @BeforeEach
   void startWithAnOldValue() throws InterruptedException {
     store = new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 10, notice -> {});
+    suspects.configure(DB::equals);
     see("", UP);
     publish(1, "good");
     pass(3600);
@@ -168,19 +171,71 @@ class SuspectChangesTest {
 
   @Test
   void ignoresAServiceThatWasRemovedFromTheSettings() throws InterruptedException {
-    suspects.configure(Set.of("web"));
     publish(2, "unrelated");
-    suspects.configure(Set.of("web", "other"));
+    suspects.configure(DB::equals);
     assertThat(failCheck()).as("it is still in the settings").endsWith("--to=1");
-
-    restart();
-    suspects.configure(Set.of("other"));
-    assertThat(failCheck()).as("it is still listed").isEmpty();
     see("");
     assertThat(report()).isEmpty();
 
     see("", UP);
     assertThat(failCheck()).as("an application has registered it").endsWith("--to=1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"banner, 2, ''", "banner, 2, " + CLOSED, "banner, 2, " + FAILED, "db, 120, ''"})
+  void ignoresARetiredService(String key, int seconds, String lastReason)
+      throws InterruptedException {
+    publish(update(new Key("shop", key), 2, "unrelated"), "event");
+    pass(seconds);
+    if (!lastReason.isEmpty()) {
+      see(lastReason, UP, DOWN);
+    }
+    see("");
+    pass(60);
+    assertThat(report()).isEmpty();
+    restart();
+    see("");
+    assertThat(report()).isEmpty();
+    see(FAILED, UP, DOWN);
+    assertThat(report()).as("it returns, but does not start").contains("shop/" + key);
+  }
+
+  @Test
+  void namesTheChangeIfAnInstanceIsRemovedForAFailure() throws InterruptedException {
+    publish(2, "bad");
+    pass(600);
+    suspects.failed("shop/web");
+    see("");
+    assertThat(report()).endsWith("--to=1");
+  }
+
+  @Test
+  void namesTheChangeIfTheSuccessorOfARetiredInstanceFails() throws InterruptedException {
+    publish(2, "bad");
+    pass(600);
+    see("", UP + ",shop/web:81");
+    see("", UP);
+    assertThat(failCheck()).endsWith("--to=1");
+  }
+
+  @Test
+  void waitsAMinuteForAnApplicationThatIsStarting() throws InterruptedException {
+    publish(2, "release");
+    see(CLOSED, UP, DOWN);
+    pass(45);
+    assertThat(report()).isEmpty();
+    assertThat(report()).endsWith("--to=1");
+  }
+
+  @Test
+  void waitsForTheWarmUpOfAnApplicationThatHasStarted() throws InterruptedException {
+    publish(2, "release");
+    see(DRAINED, UP, DOWN);
+    see("", UP);
+    assertThat(failCheck()).isEmpty();
+    see("", UP);
+    assertThat(failCheck()).isEmpty();
+    assertThat(report()).endsWith("--to=1");
   }
 
   @Test

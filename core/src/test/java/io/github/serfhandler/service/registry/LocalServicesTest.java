@@ -834,6 +834,11 @@ class LocalServicesTest {
 
   @Test
   void deregistersServicesThatFailForTooLong() {
+    List<String> failures = new ArrayList<>();
+    services.registrar().onFailure(failures::add);
+    services.registrar().register(web(8081), Owner.TRUSTED);
+    assertThat(services.registrar().deregister("web-8081")).isTrue();
+    assertThat(failures).isEmpty();
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))), Owner.TRUSTED);
     services.configure(
         List.of(service("a", "shop", 9, true, ttl("other", TTL, Duration.ofMinutes(1)))));
@@ -845,6 +850,16 @@ class LocalServicesTest {
       assertThat(services.checkLoop().start()).isEmpty();
     }
     assertThat(services.services()).singleElement().matches(one -> one.service().configured());
+    assertThat(failures).containsExactly("shop/web");
+  }
+
+  @Test
+  void reportsACrashAsAFailure() {
+    List<String> failures = new ArrayList<>();
+    services.registrar().onFailure(failures::add);
+    services.registrar().register(web(8080), Owner.TRUSTED);
+    services.registrar().crashed("web-8080", "status 3");
+    assertThat(failures).containsExactly("shop/web");
   }
 
   @Test
