@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 
 /**
@@ -83,15 +84,15 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
 
   /** Returns a copy in which the servers of the given instances have the weight 0. */
   Backend withoutWeight(Set<Instance> ejected) {
-    if (ejected.isEmpty()) {
-      return this;
-    }
+    return ejected.isEmpty()
+        ? this
+        : withWeights(one -> ejected.contains(one.instance) ? 0 : one.weight);
+  }
+
+  Backend withWeights(ToIntFunction<Server> weights) {
     List<Server> changed = new ArrayList<>(servers);
     changed.replaceAll(
-        one ->
-            ejected.contains(one.instance)
-                ? new Server(one.instance, one.name, 0, one.checked, one.down)
-                : one);
+        one -> new Server(one.instance, one.name, weights.applyAsInt(one), one.checked, one.down));
     return new Backend(service, path, checked, List.copyOf(changed));
   }
 

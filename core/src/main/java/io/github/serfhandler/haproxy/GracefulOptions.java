@@ -68,6 +68,11 @@ record GracefulOptions(Optional<List<String>> defaults) {
     return !matching("default-server.* observe layer[47].*").isEmpty();
   }
 
+  /** Returns whether the user leaves it to serf-handler how a cold instance gets its traffic. */
+  boolean allowsSlowStart() {
+    return lacks("default-server.* slowstart .*");
+  }
+
   /** Returns whether {@code health down} is known to last, and to spare running requests. */
   boolean allowsMarkingDown() {
     return lacks("default-server.* (on-marked-down|agent-check|track)\\b.*");

@@ -162,7 +162,8 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   /**
    * Creates an updater for the file of a {@link HaproxyRenderer} with the same arguments. If {@code
-   * isGraceful}, it also closes HAProxy's connections to lost machines, and may eject outliers.
+   * isGraceful}, it also closes HAProxy's connections to lost machines, and may eject outliers and
+   * use a {@link SlowStart}.
    */
   public HaproxyUpdater(HaproxySettings settings, boolean isGraceful, List<String> check) {
     this(
@@ -211,10 +212,11 @@ public final class HaproxyUpdater implements LiveUpdate {
         settings, timeout, nanoTime, defaults, /* isEjectionAllowed= */ false);
   }
 
-  /** Reads the request counters, and ejects or restores servers accordingly. */
+  /** Reads the request counters, ejects or restores servers, and raises the cold ones' weights. */
   RequestSampler.Result pollRequests() throws LiveUpdateException, InterruptedException {
     RequestSampler.Result result = requests.poll(isEjecting);
-    if (result.needsUpdate()) {
+    boolean hasStep = requests.advanceSlowStarts(defaults.isPresent() && options.allowsSlowStart());
+    if (result.needsUpdate() || hasStep) {
       reapply();
     }
     return result;
@@ -238,8 +240,10 @@ public final class HaproxyUpdater implements LiveUpdate {
     return closer;
   }
 
-  void endEjections() throws LiveUpdateException, InterruptedException {
-    if (requests.traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
+  /** Gives the ejected and the cold servers their full weights until the next poll. */
+  void restoreWeights() throws LiveUpdateException, InterruptedException {
+    if (requests.advanceSlowStarts(/* isWanted= */ false)
+        || requests.traffic().stream().anyMatch(service -> !service.ejected().isEmpty())) {
       requests.traffic().forEach(ServiceTraffic::suspendEjections);
       reapply();
     }
@@ -278,7 +282,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       Set<String> done) {}
 
   /**
-   * What an update depends on, apart from the snapshot and the ejections.
+   * What an update depends on, apart from the snapshot, the ejections and the slow starts.
    *
    * @param shape the hash of HAProxy's configuration; a restart in a container may keep the process
    *     ID
@@ -309,8 +313,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     Snapshot snapshot = Objects.requireNonNullElse(latest, given);
     applied = snapshot;
     lastPlan = null;
+    boolean isMassLoss = !snapshot.view().retained().isEmpty();
     List<Backend> desired =
-        requests.withEjections(Backend.all(settings, snapshot, this::addWritten));
+        requests.withWeights(Backend.all(settings, snapshot, this::addWritten), isMassLoss);
     Set<String> done = new LinkedHashSet<>();
     String state;
     List<RunningServer> actual;

@@ -100,7 +100,7 @@ public final class RequestMonitor {
     for (Problem problem : updater.requests.problems()) {
       current.add(problem.text());
       if (!before.contains(problem.text())) {
-        log.log(Level.WARNING, problem.toString());
+        log.log(problem.isNote() ? Level.INFO : Level.WARNING, problem.toString());
       }
     }
     before.stream()
@@ -192,15 +192,19 @@ public final class RequestMonitor {
             updater.requests.traffic().forEach(one -> one.collect(file.toString(), sink)));
   }
 
-  /** Stops polling, and ends all ejections, because nothing would retry those instances. */
+  /**
+   * Stops polling, and ends all ejections and slow starts, because nothing would end them later.
+   */
   public void stop() {
     WorkerThread.closeAll(workers, CLOSE_TIMEOUT);
     workers.clear();
     for (HaproxyUpdater updater : updaters.values()) {
       try {
-        updater.endEjections();
+        updater.restoreWeights();
       } catch (LiveUpdateException e) {
-        log.log(Level.WARNING, "cannot return ejected instances to rotation: " + e.getMessage());
+        log.log(
+            Level.WARNING,
+            "cannot restore the weights of ejected and cold instances: " + e.getMessage());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

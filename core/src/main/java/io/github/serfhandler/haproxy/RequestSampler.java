@@ -40,13 +40,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The counters also verify each ejection. If an ejected server still gets requests, its backend
  * has sticky clients, so {@link UpdatePlan} marks the server down. If the requests continue, that
- * is reported until the instance is no longer an outlier, or has had none for a minute.
+ * is reported until the instance is no longer an outlier, or has had none for 15 s.
  */
 final class RequestSampler {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(3);
   private static final Duration TRIAL_INTERVAL = Duration.ofMillis(200);
   private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long LEAK_NANOS = Duration.ofSeconds(15).toNanos();
 
   /** Bounds CPU time and memory: beyond this rate, polls become less frequent. */
   private static final int MAX_LINES_PER_SECOND = 2000;
@@ -77,6 +78,7 @@ final class RequestSampler {
 
   private static final class Watched {
     final ServiceName service;
+    final SlowStart slowStart = new SlowStart();
     volatile ServiceTraffic traffic;
     volatile boolean hasCookie;
     volatile ProtocolMismatch mismatch = new ProtocolMismatch();
@@ -224,7 +226,8 @@ final class RequestSampler {
   private List<Problem> failedRequests(Watched watched) {
     List<Problem> problems = new ArrayList<>(watched.traffic.problems());
     Optional<Problem> mismatch = watched.mismatch.problem(watched.service, nanoTime.getAsLong());
-    if (mismatch.isPresent()) {
+    boolean isOver = watched.traffic.hasRecovered() && problems.stream().allMatch(Problem::isNote);
+    if (mismatch.isPresent() && !isOver) {
       problems.replaceAll(one -> one.fix(mismatch.get().remedy()));
       problems.add(0, mismatch.get());
     }
@@ -237,8 +240,14 @@ final class RequestSampler {
     return watched != null && (watched.hasCookie || !watched.leaks.isEmpty());
   }
 
-  /** Sets the backends to watch, and returns them with the weight 0 for each ejected server. */
-  List<Backend> withEjections(List<Backend> desired) {
+  /**
+   * Sets the backends to watch, and returns them with the weight 0 for each ejected server, and
+   * with a lower weight for each cold one.
+   *
+   * @param isMassLoss whether the mass-loss guard is active, which restores running instances
+   */
+  List<Backend> withWeights(List<Backend> desired, boolean isMassLoss) {
+    long now = nanoTime.getAsLong();
     Map<String, Watched> next = new LinkedHashMap<>();
     List<Backend> result = new ArrayList<>(desired.size());
     for (Backend backend : desired) {
@@ -255,10 +264,22 @@ final class RequestSampler {
         watched.traffic.retain(new HashSet<>(watched.wanted().values()));
       }
       next.put(backend.name(), watched);
-      result.add(backend.withoutWeight(watched.traffic.ejected()));
+      watched.slowStart.observe(backend.servers(), backends.isEmpty() || isMassLoss, now);
+      result.add(watched.slowStart.apply(backend.withoutWeight(watched.traffic.ejected())));
+      watched.traffic.setWarming(watched.slowStart.throttled());
     }
     backends = next;
     return result;
+  }
+
+  /** Calls {@link SlowStart#advance} for each backend, and returns whether any needs an update. */
+  boolean advanceSlowStarts(boolean isWanted) {
+    long now = nanoTime.getAsLong();
+    boolean needsUpdate = false;
+    for (Watched watched : backends.values()) {
+      needsUpdate |= watched.slowStart.advance(isWanted, now);
+    }
+    return needsUpdate;
   }
 
   /** Takes over the counts and verdicts of a sampler that has stopped. */
@@ -462,7 +483,7 @@ final class RequestSampler {
       watched.leaks.keySet().retainAll(watched.traffic.impaired(now));
       watched.leaks.replaceAll(
           (instance, leak) ->
-              new Leak(leak.time(), leak.isConfirmed() && now - leak.time() < IDLE_NANOS));
+              new Leak(leak.time(), leak.isConfirmed() && now - leak.time() < LEAK_NANOS));
     }
   }
 

@@ -52,6 +52,9 @@ final class RequestGate {
   /** The canary waits for those requests for at most this fraction of all soak times. */
   private static final int CANARY_TIME_DIVISOR = 5;
 
+  /** The further soak times for which it waits while its slow start withholds requests. */
+  private static final int WARMING_SOAKS = 2;
+
   private final LoadBalancers balancers;
   private final Options options;
   private final Map<String, Long> healthyAt = new HashMap<>();
@@ -190,11 +193,7 @@ final class RequestGate {
       sums.values().forEach(this::judgeSum);
       regressions().filter(Regression::isOutage).forEach(this::judgeOutage);
       long soakedAt = batch.healthyAt + options.soak().toNanos();
-      long extension = options.soak().toNanos() * rollout.planned() / CANARY_TIME_DIVISOR;
-      if (batch.number == 1
-          && now - soakedAt
-              < Math.min(extension, options.timeout().toNanos()) - Rollout.ROUND.toNanos() / 2
-          && sums.values().stream().anyMatch(one -> one.warm().total() < CANARY_REQUESTS)) {
+      if (batch.number == 1 && needsMoreRequests(now - soakedAt)) {
         waits.add("waiting for more requests to the canary");
       }
       Set<String> awaited = balancers.awaited(soakedAt);
@@ -202,6 +201,16 @@ final class RequestGate {
         waits.add("waiting for the report of HAProxy on " + Names.of(awaited));
       }
       return waits.isEmpty() ? "" : waits.get(0);
+    }
+
+    private boolean needsMoreRequests(long waited) {
+      boolean isWarming = reports.values().stream().anyMatch(TrafficReport::isWarming);
+      long soak = options.soak().toNanos();
+      long extension =
+          soak * rollout.planned() / CANARY_TIME_DIVISOR + (isWarming ? WARMING_SOAKS * soak : 0);
+      return waited < Math.min(extension, options.timeout().toNanos()) - Rollout.ROUND.toNanos() / 2
+          && ((isWarming && sums.isEmpty())
+              || sums.values().stream().anyMatch(one -> one.warm().total() < CANARY_REQUESTS));
     }
 
     /** The requests to a node's other services say nothing about a service that got none. */

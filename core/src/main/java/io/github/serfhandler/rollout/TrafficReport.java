@@ -23,6 +23,8 @@ import java.util.stream.Stream;
  * @param services the counts of the batch, which can be added to those of other load balancers
  * @param idle the aliases of the services that have requests, but none at the batch since it became
  *     healthy; earlier releases send none
+ * @param isWarming whether an updated instance still gets less than its share of the requests;
+ *     earlier releases never say so
  * @param isComplete whether all regressions and services have fitted
  */
 public record TrafficReport(
@@ -32,6 +34,7 @@ public record TrafficReport(
     List<Regression> regressions,
     List<RequestReport> services,
     List<String> idle,
+    boolean isWarming,
     boolean isComplete) {
   public static final TrafficReport NONE = of(List.of());
 
@@ -52,7 +55,8 @@ public record TrafficReport(
 
   /** Converts the response of an earlier release to a {@link RequestQuery}. */
   public static TrafficReport of(List<RequestReport> services) {
-    return new TrafficReport(0, List.of(), seen(services), List.of(), services, List.of(), true);
+    return new TrafficReport(
+        0, List.of(), seen(services), List.of(), services, List.of(), false, true);
   }
 
   static FailureRate seen(List<RequestReport> services) {
@@ -63,10 +67,13 @@ public record TrafficReport(
   public byte[] payload() {
 
     JsonObject.Builder json = JsonObject.builder();
-    int room = MAX_BYTES;
-    if (!idle.isEmpty()) {
-      room -= MessageSize.of(json.put("idle", String.join("", idle)).build());
+    if (isWarming) {
+      json.put("warming", true);
     }
+    if (!idle.isEmpty()) {
+      json.put("idle", String.join("", idle));
+    }
+    int room = MAX_BYTES - MessageSize.of(json.build());
     int reserved = services.isEmpty() ? 0 : MessageSize.of(services.get(0).json());
     List<Regression> worse = MessageSize.fitting(regressions, Regression::json, room - reserved);
     room -= worse.stream().map(Regression::json).mapToInt(MessageSize::of).sum();
@@ -99,6 +106,7 @@ public record TrafficReport(
             .toList(),
         rows(json.required("counts"), RequestReport.FIELDS).map(RequestReport::parseRow).toList(),
         json.member("idle").map(Aliases::split).orElse(List.of()),
+        Json.isTrue(json, "warming"),
         json.required("all").asBoolean());
   }
 

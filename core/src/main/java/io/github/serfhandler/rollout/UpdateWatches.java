@@ -77,7 +77,8 @@ public final class UpdateWatches {
       TrafficQuery query, List<ServiceTraffic> services, long now) {
     if (query.batch() == 0) {
       List<String> nodes = canaries(query, services, now);
-      return new TrafficReport(0, nodes, FailureRate.NONE, List.of(), List.of(), List.of(), true);
+      return new TrafficReport(
+          0, nodes, FailureRate.NONE, List.of(), List.of(), List.of(), false, true);
     }
     watches
         .values()
@@ -116,8 +117,11 @@ public final class UpdateWatches {
     if (query.times().phase() == Phase.ROLLED_BACK) {
       watches.remove(query.update());
     }
+    FailureRate seen = TrafficReport.seen(reports);
+    boolean isWarming =
+        services.stream().anyMatch(one -> one.isWarmingOn(watch.nodes.keySet(), now));
     return new TrafficReport(
-        watch.known, List.of(), TrafficReport.seen(reports), regressions, reports, idle, true);
+        watch.known, List.of(), seen, regressions, reports, idle, isWarming, true);
   }
 
   private static boolean isOfProduct(ServiceTraffic service, TrafficQuery query) {

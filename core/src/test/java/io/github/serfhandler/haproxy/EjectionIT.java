@@ -453,7 +453,7 @@ class EjectionIT {
     faulty.release();
     assertThat(running.get()).isEqualTo(faulty.host());
     update(servers);
-    assertThat(requestsToFaulty(1)).isPositive();
+    assertThat(requestsToFaulty(3)).as("in its slow start").isPositive();
   }
 
   /** With 60 requests, the new process has higher counters than the old one had. */
@@ -606,7 +606,7 @@ class EjectionIT {
   @Test
   void leavesNoServerEjectedWhenTheDaemonStops() throws Exception {
     startAndEject();
-    updater.endEjections();
+    updater.restoreWeights();
     assertThat(requestsToFaulty(1)).isPositive();
   }
 
@@ -614,7 +614,7 @@ class EjectionIT {
   void keepsItsVerdictsThroughAReloadOfTheSettings() throws Exception {
     startAndEject();
     HaproxyUpdater earlier = updater;
-    earlier.endEjections();
+    earlier.restoreWeights();
     updater = earlier.at(dir.resolve("cfg"));
     updater.requests.resume(earlier.requests);
     update(servers);

@@ -156,7 +156,9 @@ class ProtocolsIT {
         .singleElement()
         .matches(one -> one.code() == ProblemCode.PROTOCOL_MISMATCH)
         .matches(one -> one.remedy().contains("--protocol shop/web=grpc"));
-    time.addAndGet(Duration.ofMinutes(2).toNanos());
+    time.addAndGet(Duration.ofSeconds(16).toNanos());
+    assertThat(updater.pollRequests().needsUpdate()).isFalse();
+    assertThat(updater.requests.problems()).as("no request has succeeded").hasSize(1);
     assertThat(problemsAfter("HTTP/1.1 204 OK\r\n\r\n", updater)).isEmpty();
   }
 

@@ -55,10 +55,11 @@ class RequestSamplerTest {
             HaproxySnapshots.alive("n1", "127.0.0.1", "svc=shop/web:1,shop/web:2,shop/web:3"));
     List<Instance> instances = snapshot.view().instances("shop", "web");
     List<Backend> unused =
-        sampler.withEjections(
+        sampler.withWeights(
             IntStream.range(0, BACKENDS)
                 .mapToObj(id -> Backend.of(name(id), instances, snapshot))
-                .toList());
+                .toList(),
+            /* isMassLoss= */ false);
   }
 
   @AfterEach

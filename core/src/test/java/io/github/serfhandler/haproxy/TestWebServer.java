@@ -77,7 +77,11 @@ final class TestWebServer implements AutoCloseable {
 
   /** Sends a request to a port of 127.0.0.1 over a new connection and returns the body. */
   static String get(int port, String path) {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+    return get(InetAddress.getLoopbackAddress(), port, path);
+  }
+
+  static String get(InetAddress client, int port, String path) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port, client, 0)) {
       socket.setSoTimeout(60_000);
       String request = "GET " + path + " HTTP/1.0\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));

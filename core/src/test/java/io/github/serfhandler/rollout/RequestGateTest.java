@@ -153,6 +153,41 @@ class RequestGateTest {
     }
   }
 
+  private static long canaryRequests(RolloutCoordinator coordinator) {
+    return coordinator.requests(coordinator.rollout().batches().get(0)).total();
+  }
+
+  private void useSlowStart() {
+    balancer.shares =
+        instance ->
+            isUpdated(instance) ? Math.min(1, (1 + secondsUpdated(instance) / 3) / 10.0) : 1;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 3, 1", "3, 3, 1", "3, 10, 0.3", "3, 30, 0.1", "3, 3000, 0.05", "10, 3, 1"})
+  void rollsBackABadValueAtACanaryInASlowStart(int instances, int rate, double errors)
+      throws Exception {
+    start(instances, rate);
+    useSlowStart();
+    balancer.errors = instance -> isUpdated(instance) ? errors : 0;
+    assertRolledBackAtTheCanary(update());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 20", "30, 20", "3000, 0"})
+  void waitsForTheRequestsThatASlowStartWithholds(int rate, int maxDelay) throws Exception {
+    start(3, rate);
+    long requests = canaryRequests(update());
+    long end = cluster.now;
+
+    start(3, rate);
+    useSlowStart();
+    RolloutCoordinator coordinator = update();
+    assertThat(coordinator.rollout().failure()).isEmpty();
+    assertThat(canaryRequests(coordinator)).isGreaterThanOrEqualTo(Math.min(300, requests * 3 / 4));
+    assertThat(cluster.now).isLessThanOrEqualTo(end + maxDelay * SECOND);
+  }
+
   @Test
   void waitsForTheWarmUpEvenWithAShortSoakTime() throws Exception {
     start(3, 30);

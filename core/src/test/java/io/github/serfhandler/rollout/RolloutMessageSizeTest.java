@@ -73,7 +73,7 @@ class RolloutMessageSizeTest {
     }
     List<String> idle = regressions.stream().map(Regression::node).toList();
     byte[] payload =
-        new TrafficReport(1000, List.of(), rate, regressions, services, idle, true).payload();
+        new TrafficReport(1000, List.of(), rate, regressions, services, idle, true, true).payload();
     assertThat(payload).hasSizeLessThan(RESPONSE_BYTES);
     TrafficReport report = TrafficReport.parse(payload);
     assertThat(report.isComplete()).isFalse();

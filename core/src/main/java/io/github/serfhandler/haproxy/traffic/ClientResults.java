@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
  * What became of the requests that clients sent to one service, whichever instance got them, if
  * any. Not thread-safe.
  *
- * <p>For example, an outage of 20 s is critical while it lasts, and a warning for most of the next
- * minute. The rules are:
+ * <p>For example, an outage of 20 s is critical while it lasts, a warning for another 9 s, and a
+ * note for the rest of the next minute. The rules are:
  *
  * <ul>
  *   <li>One request that finds no instance is critical, until an instance returns or no request has
@@ -24,6 +24,8 @@ import java.util.stream.IntStream;
  *       for ten seconds.
  *   <li>It is a warning once a tenth of the last minute's requests have failed, and until that
  *       share falls below a twentieth.
+ *   <li>Both give way to a note once the service has recovered: the requests of the last 15 s have
+ *       all succeeded, or significantly few of the last 9 s have failed, and less than a twentieth.
  * </ul>
  */
 public final class ClientResults {
@@ -33,6 +35,12 @@ public final class ClientResults {
   private static final int MIN_SILENCE_SECONDS = 10;
   private static final int MIN_WARNING_FAILURES = 5;
   private static final double WARNING_SHARE = 0.1;
+  private static final int CLEAN_SECONDS = 15;
+  private static final int RECOVERY_SECONDS = 9;
+
+  /** A steady error rate reaches this {@link FailureRate#evidenceAbove} once in 4,000 windows. */
+  private static final double RECOVERY_EVIDENCE = 6;
+
   private static final long MINUTE = 60 * SECOND;
   private static final long MEMORY_NANOS = 5 * MINUTE;
 
@@ -49,6 +57,9 @@ public final class ClientResults {
 
   /** The requests of the last minute if they justify a warning; otherwise empty. */
   private FailureRate elevated = FailureRate.NONE;
+
+  /** Whether the latest requests show that any earlier failures have ended. */
+  boolean hasRecovered;
 
   private boolean hasStopped;
   private boolean isUnanswered;
@@ -85,6 +96,15 @@ public final class ClientResults {
     double limit = elevated.isEmpty() ? WARNING_SHARE : WARNING_SHARE / 2;
     boolean isElevated = minute.failed() >= MIN_WARNING_FAILURES && minute.share() >= limit;
     elevated = isElevated ? minute : FailureRate.NONE;
+
+    FailureRate latest = failures(history.between(now - RECOVERY_SECONDS * SECOND, now));
+    FailureRate longer = failures(history.between(now - CLEAN_SECONDS * SECOND, now));
+    hasRecovered =
+        (hasRecovered && latest.failed() == 0)
+            || (longer.failed() == 0 && !longer.isEmpty())
+            || (latest.share() < WARNING_SHARE / 2
+                && minute.minus(latest).evidenceAbove(latest) >= RECOVERY_EVIDENCE);
+    failing = hasRecovered ? FailureRate.NONE : failing;
   }
 
   private RequestCounts recent(int seconds, long now) {
@@ -166,14 +186,19 @@ public final class ClientResults {
             .fix("see the application's log, and check the services that it depends on"));
   }
 
-  Optional<Problem> warning(String service) {
+  Optional<Problem> errorRate(String service) {
     if (elevated.isEmpty()) {
       return Optional.empty();
     }
+    Problem problem =
+        hasRecovered
+            ? Problem.note(ProblemCode.ERROR_RATE_HIGH, "requests to " + service + " succeed again")
+            : Problem.warning(
+                ProblemCode.ERROR_RATE_HIGH, "many requests to " + service + " have failed");
     return Optional.of(
-        Problem.warning(ProblemCode.ERROR_RATE_HIGH, "many requests to " + service + " have failed")
+        problem
             .because("HAProxy saw " + elevated + " fail in the last minute")
-            .fix("see the application's log; after a repair, this warning ends within a minute")
+            .fix("see the application's log")
             .naming(service));
   }
 

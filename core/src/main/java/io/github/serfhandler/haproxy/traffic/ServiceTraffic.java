@@ -56,7 +56,7 @@ public final class ServiceTraffic {
   private static final long ABSENT_NANOS = 300 * SECOND;
 
   /** Bridges the moments in which an overloaded instance passes a trial. */
-  private static final long OVERLOAD_REPORT_NANOS = 15 * SECOND;
+  private static final long OVERLOAD_REPORT_NANOS = 12 * SECOND;
 
   private final String service;
   private final Affinity affinity;
@@ -68,6 +68,7 @@ public final class ServiceTraffic {
   private long sampledAt;
   private boolean mayEject;
   private RequestCounts departed = RequestCounts.NONE;
+  private Set<Instance> warming = Set.of();
 
   /**
    * Creates the state of a service without requests.
@@ -77,6 +78,17 @@ public final class ServiceTraffic {
   public ServiceTraffic(String service, Affinity affinity) {
     this.service = service;
     this.affinity = affinity;
+  }
+
+  /** Sets the instances that get less than their share of the requests, because they are cold. */
+  public synchronized void setWarming(Set<Instance> cold) {
+    warming = cold;
+  }
+
+  /** Returns whether the service is in use, and is warming up on a node with such an alias. */
+  public synchronized boolean isWarmingOn(Set<String> aliases, long now) {
+    return warming.stream().anyMatch(one -> aliases.contains(Aliases.of(one.node())))
+        && isObserved(now);
   }
 
   /** Adds requests that have ended at a server out of rotation to the next {@link #record}. */
@@ -394,6 +406,11 @@ public final class ServiceTraffic {
     return reader.apply(instances.values(), clients);
   }
 
+  /** Returns whether the clients' latest requests have succeeded. */
+  public synchronized boolean hasRecovered() {
+    return clients.hasRecovered;
+  }
+
   /** Returns whether the service has had requests in the last minutes. */
   public synchronized boolean isObserved(long now) {
     return clients.isObserved(now);
@@ -401,20 +418,22 @@ public final class ServiceTraffic {
 
   /**
    * Returns at most one problem each for outliers, long queues, an overload and a failing service.
-   * A high error rate is reported only if none of these explains it.
+   * A high error rate is reported only if none of these explains it. An instance that is merely
+   * slow during its warm-up gets a note instead.
    */
   public synchronized List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(0);
     clients.critical(service).ifPresent(problems::add);
     List<InstanceTraffic> outliers = outliers();
-    outliers.removeIf(one -> one.isSpared);
+    outliers.removeIf(one -> one.isSpared || isOnlyCold(one));
     if (overload != null) {
       problems.add(overload);
     }
     if (!outliers.isEmpty()) {
       problems.add(outlierProblem(outliers));
     }
-    List<InstanceTraffic> slow = select(one -> one.hasLongQueue && !one.isOutlier());
+    List<InstanceTraffic> slow =
+        select(one -> one.hasLongQueue && !one.isOutlier() && !isOnlyCold(one));
     if (!slow.isEmpty()) {
       problems.add(
           Problem.warning(
@@ -431,7 +450,26 @@ public final class ServiceTraffic {
               .at(names(slow))
               .naming(service));
     }
-    return problems.isEmpty() ? clients.warning(service).map(List::of).orElse(List.of()) : problems;
+    if (problems.isEmpty()) {
+      clients.errorRate(service).ifPresent(problems::add);
+    }
+    List<InstanceTraffic> cold =
+        select(one -> (one.isOutlier() || one.hasLongQueue) && isOnlyCold(one));
+    if (!cold.isEmpty()) {
+      problems.add(
+          Problem.note(ProblemCode.INSTANCE_OUTLIER, service + " is warming up on " + nodes(cold))
+              .because("it has just started, and responds more slowly than its peers")
+              .naming(service));
+    }
+    return problems;
+  }
+
+  /** Returns whether an instance is warming up, and its requests are late at worst. */
+  private boolean isOnlyCold(InstanceTraffic one) {
+    FailureRate ended = one.observeAll(sampledAt).last().apply(LONGEST_WINDOW).completed();
+    return warming.contains(one.instance)
+        && ended.failed() == 0
+        && (one.isChosen || !ended.isEmpty());
   }
 
   /** Returns whether successful requests show that a problem of an earlier process has ended. */

@@ -1,6 +1,7 @@
 package io.github.serfhandler.haproxy.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ServiceTrafficTest {
@@ -84,6 +86,66 @@ class ServiceTrafficTest {
     assertThat(balancer.ejected()).containsExactly("node0");
     balancer.traffic.retain(balancer.traffic.ejected());
     assertThat(balancer.ejected()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // errors, delays, ejection, severity during the warm-up
+    "0, 1, true, NOTE",
+    "0, 1, false, WARNING",
+    "1, 0, true, WARNING"
+  })
+  void toleratesOnlyLateResponsesDuringAWarmUp(
+      int errors, int delays, boolean isEjecting, Problem.Severity severity) {
+    SimulatedBalancer balancer = steady(3, 30);
+    balancer.isEjecting = isEjecting;
+    balancer.outOfRotation.add(0);
+    balancer.run(5);
+    balancer.outOfRotation.clear();
+    balancer.shares = instance -> instance == 0 ? 0.5 : 1;
+    balancer.errors = instance -> instance == 0 ? errors : 0;
+    balancer.delays = instance -> instance == 0 ? delays : 0;
+    balancer.run(10);
+    assertThat(balancer.traffic.problems())
+        .extracting(Problem::code, Problem::severity)
+        .containsExactly(tuple(ProblemCode.INSTANCE_OUTLIER, severity));
+    balancer.shares = instance -> 1;
+    balancer.run(1);
+    assertThat(balancer.traffic.problems()).isNotEmpty().noneMatch(Problem::isNote);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 3, 1, 1", "3, 1, 3, 1", "3, 30, 3, 0.3", "3, 3, 1, 1", "3, 300, 1, 0.3"})
+  void isGreenSoonAfterTheRepairOfInstancesInUse(int size, int rate, int broken, double errors) {
+    SimulatedBalancer balancer = steady(size, rate);
+    balancer.isEjecting = false;
+    balancer.errors = instance -> instance < broken ? errors : 0;
+    balancer.run(90);
+    assertThat(balancer.traffic.problems()).anyMatch(one -> !one.isNote());
+    balancer.errors = instance -> 0;
+    balancer.run(18);
+    assertThat(balancer.traffic.problems()).allMatch(Problem::isNote);
+  }
+
+  @ParameterizedTest
+  @EnumSource(SimulatedCapacity.Excess.class)
+  void isGreenSoonAfterAnOverload(SimulatedCapacity.Excess excess) {
+    for (int seconds = 60; seconds < 70; seconds++) {
+      SimulatedBalancer balancer = steady(2, 20);
+      balancer.capacities = SimulatedCapacity.of(excess, 22, 36);
+      balancer.run(60);
+      balancer.rate = 60;
+      balancer.run(seconds);
+      assertThat(balancer.traffic.problems()).anyMatch(one -> !one.isNote());
+      balancer.capacities = SimulatedCapacity.of(excess, 100, 100);
+      int quiet = 0;
+      while (quiet < 18) {
+        long failed = balancer.failed;
+        balancer.run(1);
+        quiet = balancer.failed == failed && balancer.ejected().isEmpty() ? quiet + 1 : 0;
+      }
+      assertThat(balancer.traffic.problems()).as("after %d s", seconds).allMatch(Problem::isNote);
+    }
   }
 
   @Test

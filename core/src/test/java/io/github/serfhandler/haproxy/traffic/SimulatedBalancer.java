@@ -129,6 +129,9 @@ public final class SimulatedBalancer {
   public IntFunction<SimulatedApplication> applications =
       instance -> (time, chance, luck) -> respond(instance, time, chance);
 
+  /** The part of its evenly spread requests that an instance gets, as in a slow start. */
+  public IntToDoubleFunction shares = instance -> 1;
+
   /** Whether the port of an instance is open. */
   public IntPredicate accepts = instance -> true;
 
@@ -373,11 +376,15 @@ public final class SimulatedBalancer {
     Set<Instance> ejected = traffic.ejected();
     ejected.forEach(one -> everEjected.add(one.node()));
     Map<Instance, Sample> samples = new LinkedHashMap<>();
+    Set<Instance> warming = new HashSet<>();
     for (int i = 0; i < servers.size(); i++) {
       Server server = servers.get(i);
       if (!server.isListening) {
         server.errors += server.open.size();
         server.clear();
+      }
+      if (shares.applyAsDouble(i) < 1) {
+        warming.add(server.instance);
       }
       Sample sample = server.takeSample(now);
       ended += sample.ended().succeeded() + sample.ended().errors();
@@ -386,6 +393,7 @@ public final class SimulatedBalancer {
         samples.put(server.instance, sample);
       }
     }
+    traffic.setWarming(warming);
     ended += unserved;
     failed += unserved;
     servedAt = listening.isEmpty() ? servedAt : now;
@@ -409,7 +417,8 @@ public final class SimulatedBalancer {
     for (int i = 0; i < servers.size(); i++) {
       if (position < used && listening.get(position) == i) {
         int extra = Math.floorMod(position++ - turn, used) < requests % used ? 1 : 0;
-        serve(i, requests / used + extra);
+        int even = requests / used + extra;
+        serve(i, even - some(even, 1 - shares.applyAsDouble(i)));
       } else if (ejected.contains(instance(i))) {
         serve(i, 0);
       }
