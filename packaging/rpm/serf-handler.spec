@@ -65,6 +65,9 @@ fi
 %preun
 if [ "$1" = 0 ]; then
   [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now serf-handler.service serf-handler-leave.service || :
+  # A pending join cannot complete without the program, and its token is a secret.
+  [ ! -e /etc/systemd/system/serf-handler-join.service ] || systemctl --no-reload disable --now serf-handler-join.service || :
+  rm -f /etc/serf-handler/pending-join.token /etc/systemd/system/serf-handler-join.service
   # Else serf-handler status on other nodes would go on missing it here.
   /usr/libexec/serf-handler/scripts/runtime/local-serf tags -set serf_handler=removed -delete config_peer >/dev/null 2>&1 || :
   # systemd ignores the failure of a command that begins with "-".

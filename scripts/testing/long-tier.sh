@@ -82,8 +82,11 @@ part_reboots() {
   check shop-window scripts/checks/check-shop window
 }
 
-# installed ephemeral machines, which are replaced under load
-part_churn() { check churn scripts/checks/check-churn all; }
+# installed machines that are provisioned in any order, and ephemeral ones that are replaced under load
+part_churn() {
+  check provisioning scripts/checks/check-provisioning
+  check churn scripts/checks/check-churn all
+}
 
 # examples/shop on installed machines: PostgreSQL, Redis, gRPC, WebSockets, releases and failovers
 part_shop() { check shop scripts/checks/check-shop all; }

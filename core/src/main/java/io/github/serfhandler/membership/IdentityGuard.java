@@ -118,7 +118,8 @@ public final class IdentityGuard {
     }
     boolean isClone = next.original(self.name()).isPresent();
     if (!isClone && (hasPeers || !knowsOthers)) {
-      rival = Optional.empty();
+      // A node that has met nobody yet may have found a rival through its seeds.
+      rival = rival.filter(any -> !hasPeers);
       // The former name of a possible clone still belongs to its original.
       boolean ownsFormerName = isRenamed && hasPeers && next.origin().isEmpty();
       next = !ownsFormerName || retire(next, address, now) ? next.as(self, hasPeers) : next;

@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -64,11 +65,13 @@ public final class JoinClient {
   private static final String NEW_TOKEN = "create a new token on any member: serf-handler invite";
   private static final int MAX_RESPONSE_BYTES = 16 * 1024;
 
-  /** The number of addresses of each DNS name that one attempt tries. */
+  /** The number of seeds, and of addresses of each DNS name, that one attempt tries. */
   private static final int MAX_ADDRESSES = 16;
 
   /** Longer than a member needs to probe blocked ports. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  private static final Duration OWN_TOKEN_LIFE = Duration.ofHours(1);
 
   /** The time for all requests that only look for a namesake. */
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(1);
@@ -110,6 +113,14 @@ public final class JoinClient {
     this.isOwn = isOwn;
   }
 
+  /** Returns a client with a token that the holder of the keys issues to itself. */
+  public static JoinClient withKeys(Keyring keyring, Clock clock) {
+    Instant expiry = clock.instant().plus(OWN_TOKEN_LIFE);
+    // Any cluster ID is valid.
+    return new JoinClient(
+        JoinToken.issue(keyring, /* clusterId= */ 0, expiry, List.of(), List.of()), clock);
+  }
+
   static boolean isOwn(InetAddress address) {
     try {
       return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
@@ -127,7 +138,7 @@ public final class JoinClient {
   public Handover requestKeys(String name) throws JoinException, InterruptedException {
     List<String> reasons = new ArrayList<>();
     List<InetSocketAddress> all =
-        Stream.concat(resolveHosts(reasons).stream(), token.members().stream()).toList();
+        Stream.concat(resolve(token.hosts(), reasons).stream(), token.members().stream()).toList();
     Map<InetSocketAddress, String> unreachable = probe(all);
     List<JoinException> failures = new ArrayList<>();
     List<InetSocketAddress> remaining = new ArrayList<>(all);
@@ -144,7 +155,11 @@ public final class JoinClient {
             remaining.stream().distinct().limit(JoinToken.MAX_MEMBERS - 1).toList();
         return first.namesake().isPresent()
             ? first
-            : new Handover(first.keyring(), first.member(), first.peerPort(), lookUp(name, others));
+            : new Handover(
+                first.keyring(),
+                first.member(),
+                first.peerPort(),
+                lookUp(name, others, lookupTimeout));
       } catch (JoinException e) {
         failures.add(e);
         remaining.removeIf(next::equals);
@@ -173,30 +188,40 @@ public final class JoinClient {
   }
 
   /** Returns the addresses of the DNS names, and adds a reason for each name that has none. */
-  private List<InetSocketAddress> resolveHosts(List<String> reasons) {
-    List<CompletableFuture<List<InetAddress>>> lookups =
-        token.hosts().stream().map(resolver).toList();
+  private List<InetSocketAddress> resolve(List<JoinHost> all, List<String> reasons) {
+    List<JoinHost> hosts = sample(all, MAX_ADDRESSES);
+    List<CompletableFuture<List<InetAddress>>> lookups = hosts.stream().map(resolver).toList();
     List<InetSocketAddress> found = new ArrayList<>();
     for (int i = 0; i < lookups.size(); i++) {
-      JoinHost host = token.hosts().get(i);
+      JoinHost host = hosts.get(i);
       List<InetAddress> addresses = new ArrayList<>(lookups.get(i).join());
       // At another port, this machine may be the load balancer.
       boolean isPeerPort = token.members().stream().anyMatch(one -> one.getPort() == host.port());
       boolean hasOwn = isPeerPort && addresses.removeIf(isOwn);
       if (addresses.isEmpty()) {
         reasons.add(
-            "the token's name %s %s; check its DNS record with: getent ahosts %s"
+            "the name %s %s; check its DNS record with: getent ahosts %s"
                 .formatted(
                     host,
                     hasOwn ? "resolves only to this machine" : "does not resolve",
                     host.name()));
       }
-      Collections.shuffle(addresses); // The next attempt may try those beyond the limit.
-      addresses.stream()
-          .limit(MAX_ADDRESSES)
+      sample(addresses, MAX_ADDRESSES)
           .forEach(address -> found.add(new InetSocketAddress(address, host.port())));
     }
     return found;
+  }
+
+  /** Chooses at random, so that the next attempt may try those beyond the limit. */
+  private static <T> List<T> sample(List<T> all, int limit) {
+    List<T> shuffled = new ArrayList<>(all);
+    Collections.shuffle(shuffled);
+    return shuffled.subList(0, Math.min(all.size(), limit));
+  }
+
+  /** Returns the current addresses of some of the hosts. */
+  public List<InetSocketAddress> resolve(List<JoinHost> hosts) {
+    return resolve(hosts, new ArrayList<>());
   }
 
   /**
@@ -218,29 +243,57 @@ public final class JoinClient {
   }
 
   /**
-   * Returns the gossip ports of a few members behind the token's DNS names. Each address is asked
-   * for its member, because it may be a load balancer.
+   * Looks for a few members behind seeds or DNS names. Each address is asked for its member,
+   * because it may be a load balancer.
    *
+   * @param known the addresses of the members that need not be found
    * @param gossipPort the port to assume at an address that does not name its member
    */
-  public List<InetSocketAddress> findMembers(int gossipPort) throws InterruptedException {
-    List<InetSocketAddress> all = resolveHosts(new ArrayList<>());
-    all.removeAll(probe(all).keySet());
-    Collections.shuffle(all);
-    List<InetSocketAddress> found = new ArrayList<>();
-    for (InetSocketAddress peer : all.subList(0, Math.min(all.size(), JoinToken.MAX_MEMBERS))) {
+  public MemberSearch findMembers(List<JoinHost> hosts, Set<InetAddress> known, int gossipPort)
+      throws InterruptedException {
+    List<String> failures = new ArrayList<>();
+    List<InetSocketAddress> all = resolve(hosts, failures);
+    // At another port, a member may be the load balancer.
+    all.removeIf(one -> one.getPort() == JoinHost.DEFAULT_PORT && known.contains(one.getAddress()));
+    List<InetSocketAddress> members = new ArrayList<>();
+    List<InetSocketAddress> assumed = new ArrayList<>();
+    List<String> rejecting = new ArrayList<>();
+    for (InetSocketAddress peer : reachable(all, failures)) {
       try {
-        found.add(
+        members.add(
             send(
                 peer,
                 lookupRequest(""),
                 PortCheck.TIMEOUT,
                 response -> NameClaim.gossipPort(member(response.required("member")))));
       } catch (JoinException e) {
-        found.add(new InetSocketAddress(peer.getAddress(), gossipPort));
+        assumed.add(new InetSocketAddress(peer.getAddress(), gossipPort));
+        if (e.isRejected) {
+          rejecting.add(host(peer));
+        } else {
+          failures.add(String.valueOf(e.getMessage()).replace("; " + NEW_TOKEN, ""));
+        }
       }
     }
-    return found;
+    return new MemberSearch(members, assumed, rejecting, failures);
+  }
+
+  /** Asks a few of these peer ports for a member that has a name; empty if none knows one. */
+  public Optional<Member> findNamesake(String name, List<InetSocketAddress> peers)
+      throws InterruptedException {
+    return lookUp(name, reachable(peers, new ArrayList<>()), PortCheck.TIMEOUT);
+  }
+
+  /** Returns a few addresses that accept a connection, and adds a reason for each that does not. */
+  private static List<InetSocketAddress> reachable(
+      List<InetSocketAddress> all, List<String> reasons) {
+    Map<InetSocketAddress, String> unreachable = probe(all);
+    for (InetSocketAddress one : unreachable.keySet()) {
+      reasons.add("cannot connect to " + describe(List.of(one), unreachable));
+    }
+    return sample(
+        all.stream().distinct().filter(one -> !unreachable.containsKey(one)).toList(),
+        JoinToken.MAX_MEMBERS);
   }
 
   /** Returns the reason for each address that accepts no connection. */
@@ -258,7 +311,7 @@ public final class JoinClient {
   }
 
   /** Asks further members for a namesake, because earlier releases do not tell each other. */
-  private Optional<Member> lookUp(String name, List<InetSocketAddress> members)
+  private Optional<Member> lookUp(String name, List<InetSocketAddress> members, Duration timeout)
       throws InterruptedException {
     for (InetSocketAddress member : members) {
       try {
@@ -266,7 +319,7 @@ public final class JoinClient {
             send(
                 member,
                 lookupRequest(name),
-                lookupTimeout.dividedBy(members.size()),
+                timeout.dividedBy(members.size()),
                 response -> response.member("namesake").map(JoinClient::member));
         if (namesake.isPresent()) {
           return namesake;
@@ -408,7 +461,8 @@ public final class JoinClient {
         throw new JoinException(
             "the member at %s rejected the token: it is for another cluster, or the keys have been rotated since it was created; %s"
                 .formatted(host(member), NEW_TOKEN),
-            /* isTemporary= */ !token.hosts().isEmpty());
+            /* isTemporary= */ !token.hosts().isEmpty(),
+            /* isRejected= */ true);
       }
       throw new JoinException(
           e.isRateLimited

@@ -2,7 +2,9 @@ package io.github.serfhandler.membership;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.Addresses;
+import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
@@ -12,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A DNS name in a {@link JoinToken}, which points to members or to a TCP load balancer in front of
- * their peer ports. Immutable.
+ * A DNS name in a {@link JoinToken}, or a seed of {@code join --seed}. It points to members or to a
+ * TCP load balancer in front of their peer ports. Immutable.
  */
 public record JoinHost(String name, int port) {
   /** The peer port that {@code init} and {@code join} set up. */
@@ -41,6 +43,22 @@ public record JoinHost(String name, int port) {
         parts.group(1), parts.group(2) == null ? DEFAULT_PORT : Addresses.port(parts.group(2)));
   }
 
+  /**
+   * Parses a seed, which may also be an IPv6 address. Earlier releases reject these in a token.
+   *
+   * @throws IllegalArgumentException if the text is invalid
+   */
+  public static JoinHost parseSeed(String text) {
+    InetSocketAddress withPort = text.startsWith("[") ? Addresses.parseWithPort(text) : null;
+    if (withPort != null && withPort.getPort() != 0) {
+      return new JoinHost("[" + Addresses.text(withPort.getAddress()) + "]", withPort.getPort());
+    }
+    InetAddress address = Addresses.parse(text.replaceFirst("^\\[(.*)]$", "$1"));
+    return address instanceof Inet6Address
+        ? new JoinHost("[" + Addresses.text(address) + "]", DEFAULT_PORT)
+        : parse(text);
+  }
+
   /** Starts a lookup, whose result is empty if it fails or times out. */
   public CompletableFuture<List<InetAddress>> resolve() {
     return CompletableFuture.supplyAsync(
@@ -56,7 +74,7 @@ public record JoinHost(String name, int port) {
         .completeOnTimeout(List.of(), TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** Returns the text that {@link #parse} reads. */
+  /** Returns the text that {@link #parseSeed} reads. */
   @Override
   public String toString() {
     return port == DEFAULT_PORT ? name : name + ":" + port;

@@ -9,20 +9,23 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.memberlist.RemoteMembers;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
 import io.github.serfhandler.schedule.Scheduler;
+import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,10 +37,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the Serf agent to former members that it no longer knows. Thread-safe.
+ * Connects the Serf agent to its seeds, and to former members that it no longer knows. Thread-safe.
  *
  * <p>Serf reconnects only to the failed members in its own list, which is empty after a restart.
  * This class uses the {@link KnownNodes} instead, and continues after the first success. If web1
@@ -50,6 +54,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All known nodes may have been replaced while this machine was switched off. A node that is
  * alone, or sees only ephemeral nodes, therefore also tries the DNS names of its join token.
+ *
+ * <p>A node with seeds never stops trying those that are not members, because groups of machines
+ * that have never met cannot miss each other. The delay is multiplied by the number of members, so
+ * a group searches about five times a minute, whatever its size.
  */
 public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private static final Duration FIRST_DELAY = Duration.ofSeconds(2);
@@ -70,11 +78,17 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   /** How often a node with a new address asks a member whether it has accepted that address. */
   private static final int MOVE_CHECKS = 10;
 
+  private static final Problem NO_MEMBERS =
+      Problem.critical(ProblemCode.NODE_ISOLATED, "this node is alone")
+          .because("it has joined a cluster, but its list of the other nodes is missing")
+          .fix("run: serf-handler join ADDRESS_OF_A_MEMBER");
+
   private final Scheduler scheduler;
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
   private final Supplier<Keyring> keyring;
   private final Supplier<List<JoinHost>> hosts;
+  private final Supplier<List<JoinHost>> seeds;
   private final IdentityGuard guard;
   private final Logger log;
   private final ReactiveWorker worker;
@@ -82,13 +96,21 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Snapshot snapshot;
 
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
+
   // Confined to the worker thread.
   private final Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
   private long due;
   private final Backoff lookupBackoff = new Backoff(FIRST_DELAY, MAX_DELAY);
 
-  /** Null while no lookup is needed. */
-  private @Nullable Long nextLookup;
+  /** The hosts to search; empty while no lookup is needed. */
+  private List<JoinHost> targets = List.of();
+
+  private MemberSearch search = MemberSearch.NONE;
+  private long lastLookup;
+
+  /** The delay after the last lookup, for each member. */
+  private Duration lookupDelay = Duration.ZERO;
 
   private int refusedClaims;
   private int moveChecks;
@@ -101,6 +123,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
    * @param known supplies the nodes, which must be updated before this listener is called
    * @param clients opens a new connection, because a join can block one for many seconds
    * @param hosts supplies the DNS names of the token with which this machine joined
+   * @param seeds supplies the values of {@code join --seed}
    */
   public Rejoiner(
       Scheduler scheduler,
@@ -108,6 +131,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       Supplier<SerfClient> clients,
       Supplier<Keyring> keyring,
       Supplier<List<JoinHost>> hosts,
+      Supplier<List<JoinHost>> seeds,
       IdentityGuard guard,
       Logger log) {
     this.scheduler = scheduler;
@@ -118,6 +142,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     this.clients = clients;
     this.keyring = keyring;
     this.hosts = hosts;
+    this.seeds = seeds;
     this.guard = guard;
     this.log = log;
   }
@@ -168,18 +193,18 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - scheduler.nanoTime() <= 0) {
       checkMove(claim, alive);
     }
-    if (!mayJoin || !needsLookup(nodes, alive)) {
-      lookupBackoff.reset();
-      nextLookup = null;
-    } else if (nextLookup == null) {
-      nextLookup = scheduler.nanoTime() + FIRST_DELAY.toNanos(); // The known addresses come first.
-    } else if (nextLookup - scheduler.nanoTime() <= 0) {
-      joinByName(claim, alive);
-      nextLookup = scheduler.nanoTime() + lookupBackoff.nextWithJitter().toNanos() * alive.size();
+    List<JoinHost> wanted = new ArrayList<>(seeds.get());
+    boolean hasSeeds = !wanted.isEmpty();
+    // The Reconnector tries the failed members, with a replay of the events that they have missed.
+    List<Member> skipped = new ArrayList<>(current.catalog().members());
+    skipped.removeIf(one -> one.status() == MemberStatus.LEFT);
+    if (needsLookup(nodes, alive)) {
+      wanted.addAll(hosts.get());
+      skipped = alive; // Other machines may have the addresses of the failed ones by now.
     }
-    if (nextLookup != null) {
-      Reactions.dueIn(nextLookup - scheduler.nanoTime());
-    }
+    report(hasSeeds, alive); // A lookup may take seconds.
+    lookUpIfDue(mayJoin ? wanted : List.of(), claim, skipped, alive);
+    report(hasSeeds, alive);
     Map<String, InetSocketAddress> missing = new HashMap<>(nodes.addressesToRejoin());
     if (!mayJoin || missing.isEmpty()) {
       return reset();
@@ -193,7 +218,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       boolean isWaiting =
           missing.isEmpty()
               ? isAlone
-              : !joinSome(missing.values(), claim) && ++refusedClaims <= PROMPT_CLAIMS;
+              : !joinSome(missing.values(), claim, alive) && ++refusedClaims <= PROMPT_CLAIMS;
       Duration delay =
           isWaiting
               ? FIRST_DELAY
@@ -209,25 +234,61 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
         && (alive.size() == 1 || alive.stream().allMatch(Node::isEphemeral));
   }
 
-  private void joinByName(NameClaim claim, List<Member> alive) throws InterruptedException {
-    List<JoinHost> names = hosts.get();
-    if (names.isEmpty()) {
+  private void lookUpIfDue(
+      List<JoinHost> wanted, NameClaim claim, List<Member> skipped, List<Member> alive)
+      throws InterruptedException {
+    if (!wanted.equals(targets)) {
+      targets = wanted;
+      lookupBackoff.reset();
+      search = MemberSearch.NONE;
+      lastLookup = scheduler.nanoTime();
+      lookupDelay = FIRST_DELAY.dividedBy(alive.size()); // The known addresses come first.
+    }
+    if (targets.isEmpty()) {
       return;
     }
+    if (untilLookup(alive) <= 0) {
+      lookUp(claim, skipped, alive);
+      lastLookup = scheduler.nanoTime();
+      lookupDelay = lookupBackoff.nextWithJitter();
+    }
+    Reactions.dueIn(untilLookup(alive));
+  }
+
+  /** Uses the current number of members, so that a node which is cut off does not wait long. */
+  private long untilLookup(List<Member> alive) {
+    return lastLookup + lookupDelay.toNanos() * alive.size() - scheduler.nanoTime();
+  }
+
+  private void lookUp(NameClaim claim, List<Member> skipped, List<Member> alive)
+      throws InterruptedException {
+    Set<InetAddress> addresses = skipped.stream().map(Member::addr).collect(Collectors.toSet());
     // The original token may have expired, but the gossip key is all that a new one needs.
-    Clock clock = scheduler.clock();
-    JoinToken token =
-        JoinToken.issue(
-            claim.keyring(),
-            /* clusterId= */ 0,
-            clock.instant().plus(JoinEndpoint.MAX_SKEW),
-            List.of(),
-            List.of());
-    Set<InetSocketAddress> found =
-        new HashSet<>(
-            new JoinClient(token.withHosts(names), clock).findMembers(claim.self().port()));
+    search =
+        JoinClient.withKeys(claim.keyring(), scheduler.clock())
+            .findMembers(targets, addresses, claim.self().port());
+    Set<InetSocketAddress> found = new HashSet<>(search.members());
+    found.addAll(search.assumed());
     alive.forEach(member -> found.remove(NameClaim.gossipPort(member)));
-    boolean unused = joinSome(found, claim);
+    boolean unused = joinSome(found, claim, alive);
+  }
+
+  /**
+   * Neither side of a rejection can tell which has the wrong secret, so a group reports it only if
+   * it has no more members than there are rejections. One machine with a wrong secret thus causes
+   * no problem in a cluster.
+   */
+  private void report(boolean hasSeeds, List<Member> alive) {
+    boolean isOutnumbered = hasSeeds && search.rejecting().size() >= alive.size();
+    problems.set(
+        guard.hasLostMembers() || isOutnumbered
+            ? List.of(hasSeeds ? search.problem() : NO_MEMBERS)
+            : List.of());
+  }
+
+  /** Returns why this node has not found its cluster, if its known nodes cannot show that. */
+  public List<Problem> problems() {
+    return problems.get();
   }
 
   private long reset() {
@@ -265,10 +326,11 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   }
 
   /** Joins a few of the nodes; false if one of them lists this node's name at another address. */
-  private boolean joinSome(Collection<InetSocketAddress> nodes, NameClaim claim)
+  private boolean joinSome(Collection<InetSocketAddress> nodes, NameClaim claim, List<Member> alive)
       throws InterruptedException {
     List<InetSocketAddress> remaining = new ArrayList<>(nodes);
     Collections.shuffle(remaining);
+    List<Member> group = new ArrayList<>(alive);
     for (int i = 0; i < MAX_JOINS && !remaining.isEmpty(); i++) {
       InetSocketAddress address = remaining.remove(0);
       try {
@@ -277,7 +339,10 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
           return false;
         }
         members.alive().forEach(member -> remaining.remove(NameClaim.gossipPort(member)));
-        join(address);
+        if (!isLoneNamesake(members.alive(), group)) {
+          group.addAll(members.alive());
+          join(address);
+        }
       } catch (ProtocolException e) {
         join(address); // The Serf agent may understand the member, although this process does not.
       } catch (IOException e) {
@@ -285,6 +350,15 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       }
     }
     return true;
+  }
+
+  /** Returns whether a node stays out of a group because of its name, and must not be fetched. */
+  private static boolean isLoneNamesake(List<Member> remote, List<Member> group) {
+    return remote.size() == 1
+        && group.stream()
+            .filter(one -> one.name().equals(remote.get(0).name()))
+            .anyMatch(
+                one -> !NameClaim.gossipPort(one).equals(NameClaim.gossipPort(remote.get(0))));
   }
 
   private void join(InetSocketAddress member) {

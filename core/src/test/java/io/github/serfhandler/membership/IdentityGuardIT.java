@@ -166,6 +166,7 @@ class IdentityGuardIT {
             () -> SerfClient.open(SerfClientOptions.builder().address(original.rpc()).build()),
             () -> KEYS,
             () -> List.of(new JoinHost(host, peerPort.getAddress().getPort())),
+            List::of,
             boot("mac1"),
             log)) {
       rejoiner.read(new Snapshot("web", alone, View.EMPTY, Map.of()));
@@ -332,6 +333,7 @@ class IdentityGuardIT {
               throw new AssertionError("no join is needed");
             },
             () -> KEYS,
+            List::of,
             List::of,
             boot("mac1"),
             System.getLogger("test"));

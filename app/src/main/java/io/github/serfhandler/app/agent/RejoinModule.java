@@ -7,6 +7,7 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.setup.AddressWatch;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NodeAddress;
+import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
@@ -14,32 +15,29 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.membership.IdentityGuard;
+import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.membership.NodeIdentity;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.Reconnector;
 import io.github.serfhandler.membership.Rejoiner;
-import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.FileEvents;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Keeps this node in its cluster when its address or name changes, or when Serf has lost the other
  * members. It must be added after {@link ClusterModule}, which updates the known nodes.
  */
 final class RejoinModule implements AgentModule, IdentityGuard.Host {
-  private static final Problem NO_MEMBERS =
-      Problem.critical(ProblemCode.NODE_ISOLATED, "this node is alone")
-          .because("it has joined a cluster, but its list of the other nodes is missing")
-          .fix("run: serf-handler join ADDRESS_OF_A_MEMBER");
-
   private final Context context;
   private final System.Logger log = Context.log(Rejoiner.class);
   private final Optional<NodeSetup> setup;
@@ -50,7 +48,8 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     this.setup = NodeAddress.setup(context.settings());
     this.hasLostMembers =
         setup.filter(one -> !one.isFounder()).isPresent()
-            && Files.notExists(new AgentClient(context.settings()).file(KnownNodes.FILE));
+            && (!setup.get().seeds().isEmpty()
+                || Files.notExists(new AgentClient(context.settings()).file(KnownNodes.FILE)));
   }
 
   @Override
@@ -88,17 +87,23 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
             context.state().cluster()::known,
             context::newClient,
             keyring::current,
-            // The join command can change the names without restarting the daemon.
-            () -> NodeAddress.setup(context.settings()).map(NodeSetup::hosts).orElse(List.of()),
+            () -> current(NodeSetup::hosts),
+            () -> current(NodeSetup::seeds),
             guard,
             log);
     registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
     registry.listen(Stage.CLUSTER, rejoiner);
     registry.report("identity", Duration.ZERO, guard::problems);
-    registry.report(
-        "lost members",
-        Duration.ZERO,
-        () -> guard.hasLostMembers() ? List.of(NO_MEMBERS) : List.of());
+    registry.report("lost members", Duration.ZERO, rejoiner::problems);
+  }
+
+  /** Reads the setup again, because the join command can change it without a restart. */
+  private List<JoinHost> current(Function<NodeSetup, List<JoinHost>> hosts) {
+    if (setup.isEmpty()) {
+      return List.of();
+    }
+    FileEvents.track(Path.of(NodeFiles.SETUP));
+    return NodeAddress.setup(context.settings()).map(hosts).orElse(List.of());
   }
 
   @Override

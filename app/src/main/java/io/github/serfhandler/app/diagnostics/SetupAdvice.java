@@ -5,6 +5,9 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.PendingJoin;
+import io.github.serfhandler.problem.Problem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -20,6 +23,10 @@ public final class SetupAdvice {
   public static Optional<String> of(Settings settings) {
     Optional<Path> keyring = settings.get(SettingsTable.KEYRING_FILE);
     if (keyring.isEmpty()) {
+      Optional<Problem> pending = new PendingJoin(Machine.local()).problem();
+      if (pending.isPresent()) {
+        return Optional.of(pending.get().text() + ": " + pending.get().reason());
+      }
       return isUntouchedInstallation(settings)
           ? Optional.of(
               "this machine is not set up; unless you run Serf yourself, create a cluster with serf-handler init, or join one with serf-handler join")

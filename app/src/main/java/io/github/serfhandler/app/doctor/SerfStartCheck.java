@@ -8,6 +8,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.app.setup.PendingJoin;
 import io.github.serfhandler.exec.OutputTail;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -90,7 +91,9 @@ public final class SerfStartCheck {
     SerfStartCheck check =
         new SerfStartCheck(machine, NodeAddress.isManaged(settings), SerfStartCheck::output);
     Optional<Problem> cause =
-        NodeAddress.problem(settings).or(() -> check.diagnose(wasListening, error));
+        NodeAddress.problem(settings)
+            .or(() -> new PendingJoin(machine).problem().filter(any -> !check.isManaged))
+            .or(() -> check.diagnose(wasListening, error));
     // An agent that has started in the meantime would look like another program on its port.
     return cause.filter(any -> wasListening || !isListening(settings));
   }

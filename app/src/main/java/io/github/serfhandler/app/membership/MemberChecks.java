@@ -11,7 +11,6 @@ import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.membership.JoinClient;
 import io.github.serfhandler.membership.JoinException;
-import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NameClaim;
 import io.github.serfhandler.membership.PortCheck;
@@ -21,10 +20,10 @@ import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +43,6 @@ public record MemberChecks(NodeInstaller node, Keyring keyring) {
   /** After this time, one of the members that are asked is enough. */
   private static final Duration WAIT_FOR_ALL = Duration.ofSeconds(10);
 
-  private static final Duration TOKEN_LIFE = Duration.ofHours(1);
   private static final String NO_AGENT =
       "the Serf agent does not respond; run: serf-handler doctor";
 
@@ -69,12 +67,36 @@ public record MemberChecks(NodeInstaller node, Keyring keyring) {
         .orElse(0);
   }
 
-  /** Returns a client with a token that this member issues to itself. Any cluster ID is valid. */
+  /** Returns a client with a token that this member issues to itself. */
   public static JoinClient client(Keyring keyring) {
-    return new JoinClient(
-        JoinToken.issue(
-            keyring, /* clusterId= */ 0, Instant.now().plus(TOKEN_LIFE), List.of(), List.of()),
-        Clock.systemUTC());
+    return JoinClient.withKeys(keyring, Clock.systemUTC());
+  }
+
+  /**
+   * Refuses a name that another machine has, because Serf would stop one or both agents. The same
+   * name at the same address is this machine, perhaps reinstalled. So is a failed node at this
+   * machine's former address.
+   */
+  public void requireSameMachine(Member namesake, InetAddress address) {
+    InetAddress other = namesake.addr();
+    boolean isThisMachine =
+        address.equals(other)
+            || node.inspector().self().map(Member::addr).equals(Optional.ofNullable(other));
+    boolean hasMoved =
+        namesake.status() == MemberStatus.FAILED
+            && node.inspector()
+                .identity()
+                .filter(saved -> saved.name().equals(namesake.name()) && saved.origin().isEmpty())
+                .filter(saved -> saved.address().equals(NameClaim.gossipPort(namesake)))
+                .isPresent();
+    if (isThisMachine || hasMoved || other == null || namesake.status() == MemberStatus.LEFT) {
+      return;
+    }
+    throw nameTaken(
+        namesake.name(),
+        Addresses.text(other),
+        ", or if this machine replaces that node, shut that one down and run on any member: serf-handler remove "
+            + namesake.name());
   }
 
   /** Requires that other members reach a new address, while Serf still runs at the old one. */

@@ -79,6 +79,13 @@ public final class NodeInstaller {
     return saved.filter(any -> isMember);
   }
 
+  /** Returns whether this machine was set up with a secret, and has never met another member. */
+  public boolean isWaiting() {
+    return setup().filter(one -> !one.isFounder() && !one.seeds().isEmpty()).isPresent()
+        && inspector.identity().filter(NodeIdentity::hasJoined).isEmpty()
+        && inspector.peers().isEmpty();
+  }
+
   /** Returns the keys of this machine; empty if it has none or the file is damaged. */
   public Optional<Keyring> keyring() throws IOException {
     try {

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * The choices with which {@code init} or {@code join} set up this machine. They are saved beside
  * the keyring, and are the defaults when the command runs again. Immutable.
  *
- * @param clusterId the random number that identifies the cluster
+ * @param clusterId the number that identifies the cluster
  * @param isFounder whether {@code init} created the cluster here; this gives no special role
  * @param advertise the address for cluster traffic
  * @param name the node name; empty for the host name
@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * @param isEphemeral whether the machine is replaced instead of repaired
  * @param signing the signatures that configuration needs; empty if only the settings decide
  * @param hosts the DNS names of the join token, through which the node finds its cluster again
+ * @param seeds the addresses and DNS names at which the node always looks for other members
  */
 public record NodeSetup(
     long clusterId,
@@ -43,7 +44,8 @@ public record NodeSetup(
     String zone,
     boolean isEphemeral,
     Optional<SigningPolicy> signing,
-    List<JoinHost> hosts) {
+    List<JoinHost> hosts,
+    List<JoinHost> seeds) {
   /** The name of the file. */
   public static final String FILE = "cluster.json";
 
@@ -65,7 +67,8 @@ public record NodeSetup(
               Json.isTrue(json, "ephemeral"),
               json.member("trusted")
                   .map(keys -> SigningPolicy.parse(keys.asText(), json.required("fleet").asText())),
-              Json.toList(Json.array(json, "hosts"), host -> JoinHost.parse(host.asText()))));
+              Json.toList(Json.array(json, "hosts"), host -> JoinHost.parse(host.asText())),
+              Json.toList(Json.array(json, "seeds"), seed -> JoinHost.parseSeed(seed.asText()))));
     } catch (JsonException | IllegalArgumentException e) {
       throw new FailedException(
           "%s is damaged: %s; delete it, and run serf-handler join with a new token"
@@ -76,7 +79,7 @@ public record NodeSetup(
 
   NodeSetup with(AddressChoice choice) {
     return new NodeSetup(
-        clusterId, isFounder, choice, name, products, zone, isEphemeral, signing, hosts);
+        clusterId, isFounder, choice, name, products, zone, isEphemeral, signing, hosts, seeds);
   }
 
   /** Describes a setting that overrides the signing policy in the drop-in; empty if none does. */
@@ -121,6 +124,9 @@ public record NodeSetup(
     signing.ifPresent(one -> json.put("trusted", one.keysText()).put("fleet", one.clusterName()));
     if (!hosts.isEmpty()) {
       json.put("hosts", JsonArray.ofTexts(hosts.stream().map(JoinHost::toString).toList()));
+    }
+    if (!seeds.isEmpty()) {
+      json.put("seeds", JsonArray.ofTexts(seeds.stream().map(JoinHost::toString).toList()));
     }
     return json.build().indented() + "\n";
   }

@@ -36,6 +36,9 @@ _serf_handler() {
 |init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|config resign|watch etcd|watch dir|watch store|haproxy setup|dns setup|from-consul|ui|doctor|completion|;--help;
 ||help|;join;
 |join|;--token-file=;FILE
+|join|;--retry;
+|join|;--secret-file=;FILE
+|join|;--seed=;
 |join|;--ephemeral;
 |join|;--no-ephemeral;
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|config resign|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;

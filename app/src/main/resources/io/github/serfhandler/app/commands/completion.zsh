@@ -37,6 +37,12 @@ _serf-handler() {
   [[ $command == ('join') ]] &&
     flags+=('*--token-file=[file containing the token]:FILE:_files')
   [[ $command == ('join') ]] &&
+    flags+=('*--retry[if no member is ready, store the token and join later]')
+  [[ $command == ('join') ]] &&
+    flags+=('*--secret-file=[file containing the cluster secret, instead of a token]:FILE:_files')
+  [[ $command == ('join') ]] &&
+    flags+=('*--seed=[address or DNS name of other machines; may be repeated]:HOST\[\:PORT\]:()')
+  [[ $command == ('join') ]] &&
     flags+=('*--ephemeral[for a machine that is replaced instead of repaired]')
   [[ $command == ('join') ]] &&
     flags+=('*--no-ephemeral[make an ephemeral node permanent]')

@@ -100,6 +100,7 @@ class FrozenNodeFilesTest {
                 isFifth ? "" : "berlin",
                 /* isEphemeral= */ false,
                 Optional.empty(),
+                List.of(),
                 List.of()));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
@@ -126,6 +127,7 @@ class FrozenNodeFilesTest {
                 isFifth ? "" : "paris",
                 /* isEphemeral= */ false,
                 Optional.empty(),
+                List.of(),
                 List.of()));
     assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }

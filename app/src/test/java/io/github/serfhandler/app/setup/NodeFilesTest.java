@@ -35,6 +35,7 @@ class NodeFilesTest {
           "fra",
           /* isEphemeral= */ true,
           Optional.of(POLICY),
+          List.of(),
           List.of());
 
   @Test

@@ -4,7 +4,6 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
@@ -52,13 +51,7 @@ public final class InitCommand {
       throw new FailedException(
           "this machine already belongs to a cluster; to change its options, run serf-handler join again, to add another machine, run serf-handler invite, or to create a new cluster, first run: serf-handler leave --yes");
     }
-    List<String> products =
-        options
-            .products()
-            .orElseThrow(
-                () ->
-                    new UsageException(
-                        "--product is missing; a product is a namespace for services, for example: serf-handler init --product shop"));
+    List<String> products = options.requiredProducts();
     String name = node.nameToSave(options.name());
     String zone = options.zone();
     long clusterId =
@@ -84,7 +77,8 @@ public final class InitCommand {
             zone,
             options.isEphemeral(),
             signing,
-            node.setup().map(NodeSetup::hosts).orElse(List.of()));
+            node.setup().map(NodeSetup::hosts).orElse(List.of()),
+            options.seeds());
     NodeChange change = new NodeChange(machine, node, options, docker);
     if (change.apply(setup, keyring, Optional.empty())) {
       invocation.print("");

@@ -12,6 +12,7 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NodeAddress;
@@ -20,6 +21,7 @@ import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfJoinException;
+import io.github.serfhandler.membership.ClusterSecret;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
@@ -34,12 +36,19 @@ import java.util.regex.Pattern;
 
 /**
  * {@code join}: reads its argument, and either sets up this machine with a token ({@link
- * TokenJoin}), changes the options of a member, or connects the running Serf agent to an address.
- * Stateless.
+ * TokenJoin}) or a secret ({@link SecretJoin}), changes the options of a member, or connects the
+ * running Serf agent to an address. Stateless.
  */
 public final class JoinCommand {
-  private static final Setting<Path> TOKEN_FILE =
-      Setting.option("--token-file", ValueTypes.path("FILE"), null, "file containing the token");
+  private static final Setting<Path> SECRET_FILE =
+      Setting.option(
+          "--secret-file",
+          ValueTypes.path("FILE"),
+          null,
+          "file containing the cluster secret, instead of a token");
+
+  private static final Setting<Boolean> RETRY =
+      Setting.ofSwitch("--retry", "if no member is ready, store the token and join later");
 
   private static final int MAX_INPUT_BYTES = 64 * 1024;
 
@@ -49,7 +58,7 @@ public final class JoinCommand {
     return new Command(
             "join", "adds this machine to a cluster", invocation -> run(invocation, machine))
         .arguments("[TOKEN|-|ADDRESS]")
-        .options(TOKEN_FILE)
+        .options(SetupOptions.TOKEN_FILE, RETRY, SECRET_FILE)
         .options(SetupOptions.ALL)
         .settings("rpc")
         // A token must be able to repair a machine whose key files are missing.
@@ -59,13 +68,26 @@ public final class JoinCommand {
   private static int run(Invocation invocation, Machine machine)
       throws IOException, InterruptedException {
     Optional<String> argument = invocation.argument(0);
-    Optional<Path> file = invocation.given(TOKEN_FILE);
+    Optional<Path> file = invocation.given(SetupOptions.TOKEN_FILE);
+    Optional<Path> secretFile = invocation.given(SECRET_FILE);
+    if (secretFile.isPresent()) {
+      if (argument.isPresent() || file.isPresent()) {
+        throw new UsageException("give either a token or --secret-file, not both");
+      }
+      ClusterSecret secret = secret(secretFile.get());
+      requireSetupAllowed(invocation, machine);
+      new SecretJoin(invocation, machine, new NodeInstaller(machine), secret).run();
+      return ExitStatus.DONE;
+    }
     if (argument.isEmpty() && file.isEmpty() && SetupOptions.hasChange(invocation)) {
       NodeInstaller node = new NodeInstaller(machine);
       if (node.setup().isPresent()) {
         changeMember(invocation, machine, node);
         return ExitStatus.DONE;
       }
+    }
+    if (invocation.given(SetupOptions.SEED).isPresent()) {
+      throw new UsageException("--seed needs --secret-file, or a member and no token");
     }
     if (argument.isPresent() == file.isPresent()) {
       throw new UsageException(
@@ -78,14 +100,22 @@ public final class JoinCommand {
       return ExitStatus.DONE;
     }
     JoinToken token = token(file.isPresent() ? read(file.get()) : read(argument.orElseThrow()));
+    requireSetupAllowed(invocation, machine);
+    if (invocation.value(RETRY)) {
+      new RetryingJoin(invocation, machine, token).run();
+    } else {
+      new TokenJoin(invocation, machine, new NodeInstaller(machine), token).run(TokenJoin.PATIENCE);
+    }
+    return ExitStatus.DONE;
+  }
+
+  private static void requireSetupAllowed(Invocation invocation, Machine machine) {
     for (Setting<?> setting : SettingsTable.ALL) {
       if (invocation.settings().isFlag(setting) && !setting.equals(SettingsTable.LOG_LEVEL)) {
         throw new UsageException(setting.flag() + " needs an address instead of a token");
       }
     }
     machine.requireNodeControl("join");
-    new TokenJoin(invocation, machine, new NodeInstaller(machine), token).run();
-    return ExitStatus.DONE;
   }
 
   /** Changes the options of a member, which needs no token because it has the keys. */
@@ -93,19 +123,9 @@ public final class JoinCommand {
       throws IOException, InterruptedException {
     machine.requireNodeControl("join");
     node.requireUsable();
-    NodeSetup earlier = node.setup().orElseThrow();
     SetupOptions options = new SetupOptions(invocation, node.setup());
-    NodeSetup setup =
-        new NodeSetup(
-            earlier.clusterId(),
-            earlier.isFounder(),
-            options.memberAddress(NetworkInterfaces.local(), node.settings()),
-            node.nameToSave(options.name()),
-            options.products().orElseThrow(),
-            options.zone(),
-            options.isEphemeral(),
-            options.signing(earlier.clusterId(), Optional.empty(), node.settings()),
-            earlier.hosts());
+    AddressChoice address = options.memberAddress(NetworkInterfaces.local(), node.settings());
+    NodeSetup setup = options.setup(node, node.setup().orElseThrow().clusterId(), address);
     NodeChange change = new NodeChange(machine, node, options, options.docker(node));
     if (change.apply(setup, InitCommand.keyring(node, machine), Optional.empty())) {
       change.printMembership(setup);
@@ -122,6 +142,20 @@ public final class JoinCommand {
               ? "--token-file takes the path of a file; pass the token as an argument instead"
               : "cannot read the token: " + FailedException.describe(e),
           e);
+    }
+  }
+
+  private static ClusterSecret secret(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return ClusterSecret.parse(new String(in.readNBytes(MAX_INPUT_BYTES), UTF_8));
+    } catch (IOException e) {
+      // The message omits the path, which may be the secret itself.
+      throw new FailedException(
+          "cannot read the secret: the file that --secret-file names is missing or unreadable");
+    } catch (IllegalArgumentException e) {
+      throw new UsageException(
+          "invalid secret: %s; to create a secret, run: openssl rand -base64 32"
+              .formatted(e.getMessage()));
     }
   }
 
@@ -159,6 +193,9 @@ public final class JoinCommand {
       if (invocation.given(option).isPresent()) {
         throw new UsageException(option.flag() + " needs a token instead of an address");
       }
+    }
+    if (invocation.value(RETRY)) {
+      throw new UsageException("--retry needs a token instead of an address");
     }
     invocation.settings().problems().forEach(invocation::warn);
     try (SerfClient client = Factories.client(invocation.settings())) {

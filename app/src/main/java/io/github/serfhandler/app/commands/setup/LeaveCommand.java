@@ -13,6 +13,7 @@ import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.PendingJoin;
 import io.github.serfhandler.app.setup.ShutdownUnit;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
@@ -99,6 +100,7 @@ public final class LeaveCommand {
   }
 
   private void leave(Transaction transaction) throws IOException, InterruptedException {
+    new PendingJoin(machine).delete(transaction, /* isOwn= */ false);
     Optional<Member> self = node.inspector().self();
     if (self.isPresent()) {
       try (SerfClient client = node.inspector().client()) {

@@ -11,6 +11,7 @@ import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.PendingJoin;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -93,6 +94,7 @@ record NodeChange(
                 connected.map(Member::name).ifPresent(this::retire);
               }
               node.enable(transaction);
+              new PendingJoin(machine).delete(transaction, options.isPendingJoin());
             });
     if (isCutOff && !options.isDryRun()) {
       invocation().progress("the machine is set up; waiting for the other members");

@@ -15,11 +15,17 @@ import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.PendingJoin;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.SigningPolicy;
+import io.github.serfhandler.util.Names;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -71,12 +77,23 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
   static final Setting<Boolean> DOCKER =
       Setting.ofSwitch("--docker", "discover containers; gives the service root-equivalent access");
 
+  static final Setting<List<String>> SEED =
+      Setting.option(
+          "--seed",
+          ValueTypes.texts("HOST[:PORT]", ","),
+          null,
+          "address or DNS name of other machines; may be repeated");
+
+  static final Setting<Path> TOKEN_FILE =
+      Setting.option("--token-file", ValueTypes.path("FILE"), null, "file containing the token");
+
   static final Setting<Boolean> DRY_RUN =
       Setting.ofSwitch("--dry-run", "show the changes without making them");
 
   /** The options of {@code join} that apply only to the setup of a machine. */
   static final List<Setting<?>> ALL =
-      List.of(PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, TRUST, DOCKER, DRY_RUN);
+      List.of(
+          SEED, PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, TRUST, DOCKER, DRY_RUN);
 
   /** Half of the 512 bytes that Serf allows for all tags of a node. */
   private static final int MAX_PRODUCTS_LENGTH = 256;
@@ -94,6 +111,14 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
               .formatted(MAX_PRODUCTS_LENGTH));
     }
     return given.or(() -> earlier.map(NodeSetup::products));
+  }
+
+  List<String> requiredProducts() {
+    return products()
+        .orElseThrow(
+            () ->
+                new UsageException(
+                    "--product is missing; a product is a namespace for services, for example: --product shop"));
   }
 
   /** Returns the node name; an empty string for the host name. */
@@ -117,6 +142,37 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     return given.or(() -> earlier.map(NodeSetup::zone)).orElse("");
   }
 
+  List<JoinHost> seeds() {
+    return invocation
+        .given(SEED)
+        .map(
+            all ->
+                UsageException.parse(
+                    "--seed: ", () -> all.stream().map(JoinHost::parseSeed).toList()))
+        .orElse(earlier.map(NodeSetup::seeds).orElse(List.of()));
+  }
+
+  /** Returns the given options as arguments for another run of the command. */
+  List<String> arguments() {
+    List<String> words = new ArrayList<>();
+    for (Setting<?> option : ALL) {
+      Object value = invocation.given(option).orElse(null);
+      if (value instanceof List<?> items) {
+        items.forEach(item -> words.add(option.flag() + "=" + item.toString().strip()));
+      } else if (value instanceof String text) {
+        words.add(option.flag() + "=" + text);
+      } else if (Boolean.TRUE.equals(value)) {
+        words.add(option.flag());
+      }
+    }
+    return words;
+  }
+
+  /** Returns whether this process is the unit of a {@link PendingJoin}. */
+  boolean isPendingJoin() {
+    return invocation.given(TOKEN_FILE).equals(Optional.of(Path.of(PendingJoin.TOKEN)));
+  }
+
   boolean isEphemeral() {
     if (invocation.value(EPHEMERAL) && invocation.value(NO_EPHEMERAL)) {
       throw new UsageException("give either --ephemeral or --no-ephemeral, not both");
@@ -134,11 +190,17 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
    */
   Optional<SigningPolicy> signing(
       long clusterId, Optional<SigningPolicy> offered, Settings settings) {
+    // After a wrong secret, the machine has the name of a cluster that does not exist.
+    boolean isSameCluster = earlier.filter(one -> one.clusterId() != clusterId).isEmpty();
     Optional<SigningPolicy> kept =
-        currentSigning(settings).or(() -> offered.map(this::withoutUnusableKeys));
+        currentSigning(settings)
+            .filter(any -> isSameCluster)
+            .or(() -> offered.map(this::withoutUnusableKeys));
+    boolean isNameKept =
+        isSameCluster || !NodeFiles.isDropIn(settings.origin(SettingsTable.CONFIG_FLEET));
     String clusterName =
         kept.map(SigningPolicy::clusterName)
-            .or(() -> settings.get(SettingsTable.CONFIG_FLEET))
+            .or(() -> settings.get(SettingsTable.CONFIG_FLEET).filter(any -> isNameKept))
             .orElse(HexFormat.of().toHexDigits(clusterId));
     Optional<SigningPolicy> policy =
         invocation.given(TRUST).map(keys -> parseTrust(keys, clusterName)).or(() -> kept);
@@ -200,6 +262,22 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     return usable.isEmpty() ? offered : new SigningPolicy(usable, offered.clusterName());
   }
 
+  /** Returns the choices for a machine that has no token. */
+  NodeSetup setup(NodeInstaller node, long clusterId, AddressChoice advertise) throws IOException {
+    Optional<NodeSetup> same = earlier.filter(one -> one.clusterId() == clusterId);
+    return new NodeSetup(
+        clusterId,
+        same.filter(NodeSetup::isFounder).isPresent(),
+        advertise,
+        node.nameToSave(name()),
+        requiredProducts(),
+        zone(),
+        isEphemeral(),
+        signing(clusterId, Optional.empty(), node.settings()),
+        same.map(NodeSetup::hosts).orElse(List.of()),
+        seeds());
+  }
+
   /** Returns the choices for the summary, such as {@code shop (zone fra) (ephemeral)}. */
   static String describe(NodeSetup setup) {
     return String.join(", ", setup.products())
@@ -231,6 +309,32 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
                         .formatted(earlier.orElseThrow().advertise().missing(), interfaces)));
   }
 
+  /**
+   * Refuses a machine that belongs to another cluster, or stores its configuration. A machine that
+   * is still waiting may have had a wrong secret, which this run corrects.
+   *
+   * @param credential "token" or "secret"
+   */
+  void requireNoOtherCluster(NodeInstaller node, long clusterId, String credential) {
+    if (node.lastSetup().filter(last -> last.clusterId() == clusterId).isPresent()) {
+      return;
+    }
+    if (node.setup().isPresent() && !node.isWaiting()) {
+      throw new FailedException(
+          "the %s is for another cluster than the one that this machine belongs to; to move the machine, first run: serf-handler leave --yes"
+              .formatted(credential));
+    }
+    Settings settings = node.settings();
+    ConfigStore store = invocation.with(settings).configStore();
+    List<String> stored =
+        store.products().stream().filter(product -> !store.names(product).isEmpty()).toList();
+    if ((!node.isMember() || node.isWaiting()) && !stored.isEmpty()) {
+      throw new FailedException(
+          "this machine stores configuration of %s from another cluster, which would spread to the new one; back it up with serf-handler config export if you need it, then move the directory %s away"
+              .formatted(Names.of(stored), settings.confDir()));
+    }
+  }
+
   /** Returns whether one of the options that change a member is given. */
   static boolean hasChange(Invocation invocation) {
     return ALL.stream().anyMatch(one -> !one.equals(DRY_RUN) && invocation.given(one).isPresent());
@@ -243,7 +347,7 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     }
     DockerSocket socket = node.dockerSocket();
     if (!node.hasDocker()) {
-      invocation.warn(
+      invocation.warnOnce(
           "--docker gives the service and its scripts access to %s, which is equivalent to root access on this machine"
               .formatted(socket.path()));
     }

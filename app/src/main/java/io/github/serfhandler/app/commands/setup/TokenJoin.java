@@ -4,7 +4,6 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.membership.MemberChecks;
-import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
@@ -13,8 +12,6 @@ import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
-import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.membership.JoinClient;
 import io.github.serfhandler.membership.JoinClient.Handover;
 import io.github.serfhandler.membership.JoinException;
@@ -26,9 +23,7 @@ import io.github.serfhandler.membership.SigningPolicy;
 import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.Names;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.Security;
 import java.time.Clock;
@@ -49,7 +44,7 @@ import java.util.Optional;
  */
 final class TokenJoin {
   /** How long to retry, because the member may be booting together with this machine. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
@@ -69,11 +64,16 @@ final class TokenJoin {
     this.options = new SetupOptions(invocation, node.setup());
   }
 
-  void run() throws IOException, InterruptedException {
+  /**
+   * Sets up the machine.
+   *
+   * @param patience how long to wait for a member that hands over the keys
+   */
+  void run(Duration patience) throws IOException, InterruptedException {
     // Otherwise most retries would get the result of an earlier DNS lookup from Java's cache.
     Security.setProperty("networkaddress.cache.ttl", "0");
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
-    requireNoOtherCluster();
+    options.requireNoOtherCluster(node, token.clusterId(), "token");
     List<String> products = options.products().orElse(token.products());
     if (products.isEmpty()) {
       throw new UsageException("--product is missing, and the inviting node belongs to no product");
@@ -87,7 +87,7 @@ final class TokenJoin {
     Optional<DockerSocket> docker = options.docker(node);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
     Optional<AddressChoice> chosen = options.advertise(interfaces, node.settings());
-    Optional<Handover> handover = requestKeys(node.nodeName(name));
+    Optional<Handover> handover = requestKeys(node.nodeName(name), patience);
     Keyring keyring =
         handover.isPresent() ? handover.get().keyring() : node.keyring().orElseThrow();
     InetSocketAddress contact = handover.map(Handover::serfPort).orElse(token.members().get(0));
@@ -103,10 +103,11 @@ final class TokenJoin {
                         "this machine has no route to the member at %s; connect it to that network, or choose an address with --advertise"
                             .formatted(host(contact))));
     if (handover.isPresent()) {
+      MemberChecks checks = new MemberChecks(node, keyring);
       handover
           .get()
           .namesake()
-          .ifPresent(other -> requireSameMachine(other, advertise.address().ip()));
+          .ifPresent(other -> checks.requireSameMachine(other, advertise.address().ip()));
       String member = handover.get().member().name();
       MemberChecks.requireOpen(
           PortCheck.blocked(handover.get().serfPort(), 0, keyring),
@@ -126,7 +127,8 @@ final class TokenJoin {
             signing,
             token.hosts().isEmpty()
                 ? node.setup().map(NodeSetup::hosts).orElse(List.of())
-                : token.hosts());
+                : token.hosts(),
+            options.seeds());
     NodeChange change = new NodeChange(machine, node, options, docker);
     // With a token of its own, this machine has handed the keys to itself.
     Optional<Transaction.Work> connect =
@@ -145,33 +147,15 @@ final class TokenJoin {
     }
   }
 
-  private void requireNoOtherCluster() {
-    if (node.lastSetup().filter(last -> last.clusterId() == token.clusterId()).isPresent()) {
-      return;
-    }
-    if (node.setup().isPresent()) {
-      throw new FailedException(
-          "the token is for another cluster than the one that this machine belongs to; to move the machine, first run: serf-handler leave --yes");
-    }
-    Settings settings = node.settings();
-    ConfigStore store = invocation.with(settings).configStore();
-    List<String> stored =
-        store.products().stream().filter(product -> !store.names(product).isEmpty()).toList();
-    if (!node.isMember() && !stored.isEmpty()) {
-      throw new FailedException(
-          "this machine stores configuration of %s from another cluster, which would spread to the new one; back it up with serf-handler config export if you need it, then move the directory %s away"
-              .formatted(Names.of(stored), settings.confDir()));
-    }
-  }
-
   /** Obtains the keys from a member; empty if this machine is connected and keeps its own. */
-  private Optional<Handover> requestKeys(String name) throws IOException, InterruptedException {
+  private Optional<Handover> requestKeys(String name, Duration patience)
+      throws IOException, InterruptedException {
     Optional<Keyring> own = node.keyring();
     boolean keepsName = node.inspector().self().map(Member::name).equals(Optional.of(name));
     boolean isConnected =
         (keepsName && node.inspector().hasPeers()) || node.isRestartingContainer(name);
     if (own.isEmpty() || !isConnected) {
-      return Optional.of(retry(() -> client.requestKeys(name)));
+      return Optional.of(retry(patience, () -> client.requestKeys(name)));
     }
     if (token.isIssuedBy(own.get())) {
       return Optional.empty();
@@ -184,48 +168,22 @@ final class TokenJoin {
     }
   }
 
-  private <T> T retry(WorkerThread.Call<T, JoinException> request) throws InterruptedException {
-    Poller poller = new Poller(PATIENCE, RETRY_DELAY);
+  private <T> T retry(Duration patience, WorkerThread.Call<T, JoinException> request)
+      throws InterruptedException {
+    Poller poller = new Poller(patience, RETRY_DELAY);
     for (boolean isFirst = true; ; isFirst = false) {
       try {
         return request.run();
       } catch (JoinException e) {
         if (isFirst && e.isTemporary() && !poller.hasExpired()) {
           invocation.note(
-              "No member is ready yet; retrying for %d s.".formatted(PATIENCE.toSeconds()));
+              "No member is ready yet; retrying for %d s.".formatted(patience.toSeconds()));
         }
         if (!e.isTemporary() || !poller.awaitRetry()) {
           throw new FailedException(String.valueOf(e.getMessage()), e);
         }
       }
     }
-  }
-
-  /**
-   * Refuses a name that another machine has, because Serf would stop one or both agents. The same
-   * name at the same address is this machine, perhaps reinstalled. So is a failed node at this
-   * machine's former address.
-   */
-  private void requireSameMachine(Member namesake, InetAddress address) {
-    InetAddress other = namesake.addr();
-    boolean isThisMachine =
-        address.equals(other)
-            || node.inspector().self().map(Member::addr).equals(Optional.ofNullable(other));
-    boolean hasMoved =
-        namesake.status() == MemberStatus.FAILED
-            && node.inspector()
-                .identity()
-                .filter(saved -> saved.name().equals(namesake.name()) && saved.origin().isEmpty())
-                .filter(saved -> saved.address().equals(NameClaim.gossipPort(namesake)))
-                .isPresent();
-    if (isThisMachine || hasMoved || other == null || namesake.status() == MemberStatus.LEFT) {
-      return;
-    }
-    throw MemberChecks.nameTaken(
-        namesake.name(),
-        Addresses.text(other),
-        ", or if this machine replaces that node, shut that one down and run on any member: serf-handler remove "
-            + namesake.name());
   }
 
   private void connect(Handover handover) throws InterruptedException {
@@ -236,7 +194,7 @@ final class TokenJoin {
     InetSocketAddress serf = NameClaim.gossipPort(self);
     InetSocketAddress peerPort = client.directPort(handover);
     MemberChecks.requireOpen(
-        retry(() -> client.blockedFrom(peerPort, serf, MemberChecks.peerPort(self))),
+        retry(PATIENCE, () -> client.blockedFrom(peerPort, serf, MemberChecks.peerPort(self))),
         handover.member().name() + " cannot reach this machine",
         serf);
     new MemberChecks(node, handover.keyring()).join(handover.serfPort());

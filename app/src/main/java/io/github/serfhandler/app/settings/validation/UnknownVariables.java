@@ -32,6 +32,8 @@ public final class UnknownVariables {
           "PAYLOAD_BASE64",
           "MEMBERS",
           "INIT",
+          "JOIN_SECRET_FILE",
+          "JOIN_SEEDS",
           "JOIN_TOKEN",
           "JOIN_TOKEN_FILE",
           "NODE_PRODUCTS",

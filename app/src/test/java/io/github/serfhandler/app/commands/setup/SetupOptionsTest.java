@@ -51,6 +51,7 @@ class SetupOptionsTest {
                 "",
                 /* isEphemeral= */ true,
                 signing,
+                List.of(),
                 List.of()));
   }
 

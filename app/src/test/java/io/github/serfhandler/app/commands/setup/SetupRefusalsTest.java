@@ -218,6 +218,47 @@ class SetupRefusalsTest {
     run("join", "--token-file=" + root.resolve("none")).assertFailed(1, "cannot read the token");
   }
 
+  private String secretFile(String content) throws IOException {
+    write("/secret", content);
+    return "--secret-file=" + root.resolve("secret");
+  }
+
+  @Test
+  void rejectAnInvalidSecretWithoutPrintingIt() throws IOException {
+    run("join", secretFile(""), "--seed=127.0.0.1").assertFailed(2, "openssl rand -base64 32");
+    run("join", secretFile(TOKEN), "--seed=127.0.0.1").assertFailed(2, "--token-file");
+    run("join", "--secret-file", TOKEN.substring(5)).assertFailed(1, "cannot read the secret");
+  }
+
+  @Test
+  void rejectInvalidOptionsBesideASecret() throws IOException {
+    String secret = secretFile(Keyring.generate().keys().get(0));
+    run("join", secret).assertFailed(2, "--seed is missing");
+    run("join", secret, "--seed=a/b").assertFailed(2, "--seed", "a/b");
+    run("join", secret, TOKEN).assertFailed(2, "not both");
+    run("join", TOKEN, "--seed=127.0.0.1").assertFailed(2, "--seed needs --secret-file");
+    run("join", "[::1]:1", "--retry").assertFailed(2, "--retry needs a token");
+  }
+
+  @Test
+  void refuseASecretOnAMemberOfAnotherCluster() throws IOException {
+    write(NodeFiles.KEYRING, Keyring.generate().json());
+    write(
+        NodeFiles.SETUP,
+        """
+        {"cluster_id": "2", "founder": false, "advertise": "eth0", "name": "", "products": "shop"}
+        """);
+    run("join", secretFile(Keyring.generate().keys().get(0)), "--seed=127.0.0.1")
+        .assertFailed(1, "the secret is for another cluster", "serf-handler leave --yes");
+  }
+
+  @Test
+  void storeNoJoinThatWaitingCannotComplete() throws IOException {
+    write("/etc/serf/serf.json", "{}");
+    run("join", TOKEN, "--retry").assertFailed(1, "already has a Serf configuration");
+    assertThat(root.resolve("etc/serf-handler")).doesNotExist();
+  }
+
   @Test
   void rejectAPrivateKeyWithoutPrintingIt() {
     String file = SigningKey.generate("ops").text().strip();
