@@ -262,7 +262,7 @@ class ArchitectureTest {
           // Compares with the time of a file or of another process.
           "DamagedFiles|StagedFile|DrainFile|KeyringFile|RecordFiles|NodeRecords|FolderIndex",
           "source\\.directory\\..*|SourceAge|SourceSnapshot|SupervisedPrograms.read",
-          "DockerEngine|RemoteMembers|CommandRoutes",
+          "DockerEngine|RemoteMembers|CommandRoutes|Machine.isRestarting",
           // Exposed types, whose signatures are fixed, and the code that they create or use.
           "ConfigIndex|ConfigStoreSettings|Purges|LocalNode|HandlerCall|HaproxyUpdater",
           "ConfigCallbacks|RetainedSections|AgentHandlers.problems",

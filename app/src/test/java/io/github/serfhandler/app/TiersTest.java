@@ -56,7 +56,8 @@ class TiersTest {
 
   @Test
   void aTierRunsEachCheckAndItsLongForm() throws IOException {
-    String call = "^[^#]*\\bcheck .*scripts/checks/(check-[\\w-]+(?: all)?)";
+    // The shop's maintenance window is an addition to its long form.
+    String call = "^[^#]*\\bcheck .*scripts/checks/(?!check-shop window)(check-[\\w-]+(?: all)?)";
     List<String> called = new ArrayList<>(find(call, "test"));
     called.addAll(find(call, LONG_TIER));
 

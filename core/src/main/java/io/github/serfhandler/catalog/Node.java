@@ -2,7 +2,6 @@ package io.github.serfhandler.catalog;
 
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.problem.Reason;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -45,12 +44,6 @@ public record Node(
   /** The tag whose value {@code true} marks a machine that is replaced instead of repaired. */
   public static final String EPHEMERAL_TAG = "ephemeral";
 
-  /** The tag that says why serf-handler does not run, such as {@link #SHUTDOWN}. */
-  public static final String STATE_TAG = "serf_handler";
-
-  /** The value of {@link #STATE_TAG} from the beginning of a shutdown until the next boot. */
-  public static final String SHUTDOWN = "shutdown";
-
   /**
    * The suffix of the {@code svc} tag which marks that a service was removed from it on purpose.
    */
@@ -89,16 +82,6 @@ public record Node(
 
   public boolean isEphemeral() {
     return isEphemeral(member);
-  }
-
-  /**
-   * Returns whether the node has announced its shutdown. The reason of a service arrives sooner
-   * than the tag, and needs no space in the tags, but a node need not have services.
-   */
-  public boolean isShuttingDown() {
-    return SHUTDOWN.equals(tags().get(STATE_TAG))
-        || services.stream()
-            .anyMatch(one -> one.down() && one.decodedReason().code() == Reason.Code.SHUTDOWN);
   }
 
   /** Returns the node's zone, which may contain any characters; empty if it has none. */

@@ -4,6 +4,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonObject;
@@ -47,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A missing node is reported for a week, provided that serf-handler has responded there before
  * and Serf is running there now. Otherwise it was probably decommissioned. A node that is alone
  * does not forget the others, because it needs their addresses to rejoin. If only serf-handler was
- * uninstalled, the node has the tag {@value Node#STATE_TAG}.
+ * uninstalled, the node has the tag {@value StateTag#NAME}.
  *
  * @param self the name of this node
  * @param address the address of this node. If both the name and the address change, the two fields
@@ -58,9 +59,6 @@ import org.jspecify.annotations.Nullable;
 public record KnownNodes(String self, String address, SortedMap<String, Known> nodes) {
   /** The name of the file in which the known nodes are saved. */
   public static final String FILE = "nodes.json";
-
-  /** The value of {@link Node#STATE_TAG} on a node from which serf-handler was uninstalled. */
-  private static final String REMOVED = "removed";
 
   /** No nodes. */
   public static final KnownNodes NONE = new KnownNodes("", "", new TreeMap<>());
@@ -139,7 +137,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           0,
           Port.UNKNOWN,
           node.isEphemeral(),
-          node.isShuttingDown() ? now : 0);
+          StateTag.isShuttingDown(node) ? now : 0);
     }
 
     private boolean hasLeft() {
@@ -193,7 +191,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       Known next = of(node, now);
       boolean stays = next.hasLeft() ? hasLeft() : next.hasFailed() && hasFailed();
       long left = !next.hasLeft() ? 0 : stays ? since : now;
-      boolean runs = !isRemoved(node);
+      boolean runs = !StateTag.isRemoved(node);
       // A machine that returns may have been reinstalled.
       boolean isSame = next.status == MemberStatus.ALIVE && next.address.equals(address);
       return new Known(
@@ -213,8 +211,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     /** The boot removes the announcement from the tags before the daemon adds its own. */
     private long nextRebootAt(Node node, long now) {
       if (rebootAt == 0) {
-        return node.isShuttingDown() ? now : 0;
-      } else if (node.isShuttingDown()) {
+        return StateTag.isShuttingDown(node) ? now : 0;
+      } else if (StateTag.isShuttingDown(node)) {
         return rebootAt;
       } else if (hasDaemonTag(node) || node.status() != MemberStatus.ALIVE) {
         return 0;
@@ -437,7 +435,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   private static boolean isSameMember(Node old, Node now) {
     return old == now
         || (old.name().equals(now.name())
-            && isRemoved(old) == isRemoved(now)
+            && StateTag.isRemoved(old) == StateTag.isRemoved(now)
             && hasDaemonTag(old) == hasDaemonTag(now)
             && Known.of(old, 1).equals(Known.of(now, 1)));
   }
@@ -468,14 +466,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return next(agent, catalog, /* mayHaveRestarted= */ true, now - JOIN_MILLIS);
   }
 
-  /** Returns whether a node's tags show that serf-handler was uninstalled there. */
-  public static boolean isRemoved(Node node) {
-    return REMOVED.equals(node.tags().get(Node.STATE_TAG));
-  }
-
   /** Returns whether a node's tags name a service record, which only a daemon sets. */
   static boolean hasRecordTag(Node node) {
-    return node.tags().containsKey(Node.RECORD) && !isRemoved(node);
+    return node.tags().containsKey(Node.RECORD) && !StateTag.isRemoved(node);
   }
 
   private static boolean hasDaemonTag(Node node) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
@@ -128,7 +129,7 @@ public final class SerfOnlyNodes {
   }
 
   private static boolean hasPeerTag(Node node) {
-    return node.tags().containsKey(Publisher.PEER_TAG) && !KnownNodes.isRemoved(node);
+    return node.tags().containsKey(Publisher.PEER_TAG) && !StateTag.isRemoved(node);
   }
 
   static List<String> parse(byte[] response) {

@@ -1,6 +1,7 @@
 package io.github.serfhandler.membership;
 
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.TagChange;
@@ -43,8 +44,8 @@ public final class LeftoverTags implements SnapshotListener {
       return;
     }
     try {
-      if (self.tags().containsKey(Node.STATE_TAG)) {
-        client.setTags(TagChange.none().delete(Node.STATE_TAG));
+      if (self.tags().containsKey(StateTag.NAME)) {
+        client.setTags(TagChange.none().delete(StateTag.NAME));
       }
       if (!hasPeerPort
           && self.tags().containsKey(Publisher.PEER_TAG)

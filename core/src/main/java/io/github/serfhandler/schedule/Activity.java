@@ -99,8 +99,8 @@ public enum Activity {
   SURVEY("survey", Threads.SHARED, Disk.ALLOWED),
   /**
    * {@code Rejoiner}: reactive. A snapshot, the loss of the Serf agent, {@code NodeMemory}, {@code
-   * KeyringFile}, or a due join or lookup. It polls until the node's identity and address are
-   * settled.
+   * KeyringFile}, the setup that {@code RejoinModule} tracks, or a due join or lookup. It polls
+   * until the node's identity and address are settled.
    */
   REJOIN("rejoin", Threads.SHARED, Disk.ALLOWED),
   /**

@@ -173,7 +173,8 @@ class DrainIT {
     String config = "--config=" + settings();
     SerfNode user = nodes.get(2);
     for (SerfNode node : nodes.subList(0, 2)) {
-      assertThat(run(node, "drain", "shop/web").status()).isZero();
+      Run drained = run(node, "drain", "shop/web");
+      assertThat(drained.status()).as(drained.toString()).isZero();
     }
     try {
       Files.writeString(settings(), before + "fail_open: off\n");

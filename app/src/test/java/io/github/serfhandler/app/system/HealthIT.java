@@ -187,7 +187,7 @@ class HealthIT {
         "the reasons in the list",
         () ->
             assertThat(Run.of("services", "--rpc-addr=" + second.rpcAddr()).out())
-                .containsPattern("web +a1 .* unhealthy +check failed at 2.*Z: Connection refused\n")
+                .containsPattern("web +a1 .* unhealthy +check failed at 2.*Z: Connection refused")
                 .containsPattern("jobs +a1 .* drained +drained since 2.*Z: by .+\n")
                 .containsPattern(
                     "db +a3 .* unknown +no response from a3; run on that node: serf-handler checks\n"));

@@ -2,6 +2,7 @@ package io.github.serfhandler.cluster.status;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.problem.Problem;
@@ -85,7 +86,7 @@ public final class AbsentNodes {
   }
 
   static boolean hasShutDown(Catalog catalog, String name) {
-    return catalog.node(name).filter(Node::isShuttingDown).isPresent();
+    return catalog.node(name).filter(StateTag::isShuttingDown).isPresent();
   }
 
   /**

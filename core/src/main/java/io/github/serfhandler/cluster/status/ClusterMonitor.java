@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.status;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
@@ -315,7 +316,7 @@ public final class ClusterMonitor
       snapshot = next;
       if (!isNew
           && (!memory.peek().self().equals(next.self())
-              || next.node(next.self()).filter(KnownNodes::isRemoved).isPresent())) {
+              || next.node(next.self()).filter(StateTag::isRemoved).isPresent())) {
         isNew = true;
         worker.signal();
       }

@@ -1,6 +1,6 @@
 package io.github.serfhandler.service.registry;
 
-import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonArray;
@@ -142,7 +142,7 @@ public record DrainRequest(
     services.open(store, confDir);
     services.configure(configured);
     services.adopt(present);
-    if (serf != null && !present.all().containsKey(Node.STATE_TAG)) {
+    if (serf != null && !present.all().containsKey(StateTag.NAME)) {
       services.drainer().endShutdown(); // No daemon does it after the boot.
     }
     Outcome outcome = services.drainer().apply(this);

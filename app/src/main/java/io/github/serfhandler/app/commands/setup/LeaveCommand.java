@@ -6,6 +6,7 @@ import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.drain.Shutdown;
 import io.github.serfhandler.app.publish.LastCopies;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;

@@ -10,6 +10,7 @@ import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.membership.JoinException;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Poller;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,23 +68,23 @@ record RetryingJoin(Invocation invocation, Machine machine, JoinToken token) {
 
   private void repeat(Optional<FailedException> first) throws IOException, InterruptedException {
     PendingJoin pending = new PendingJoin(machine);
-    Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
+    Duration validity = Duration.between(Instant.now(), token.expiry());
+    Poller poller = new Poller(validity, new Backoff(FIRST_DELAY, MAX_DELAY));
     for (Optional<FailedException> failure = first; failure.isPresent(); failure = attempt()) {
       String reason = String.valueOf(failure.get().getMessage());
-      if (Instant.now().isAfter(token.expiry())) {
+      boolean isNew = pending.saveReason(reason);
+      if (!isTemporary(failure.get()) && !poller.hasExpired()) {
+        throw failure.get();
+      } else if (isNew) {
+        invocation.note("No member is ready yet: " + reason);
+      }
+      if (!poller.awaitRetry()) {
         String end =
             "the token expired at %s, so this machine has stopped trying; run serf-handler join with a new token from serf-handler invite"
                 .formatted(token.expiry());
         boolean unused = pending.saveReason(end);
         throw new UsageException(end); // The unit does not restart after this exit status.
       }
-      boolean isNew = pending.saveReason(reason);
-      if (!isTemporary(failure.get())) {
-        throw failure.get();
-      } else if (isNew) {
-        invocation.note("No member is ready yet: " + reason);
-      }
-      Thread.sleep(backoff.nextWithJitter().toMillis());
     }
   }
 

@@ -1,13 +1,13 @@
-package io.github.serfhandler.app.commands.setup;
+package io.github.serfhandler.app.drain;
 
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.control.AgentClient;
-import io.github.serfhandler.app.drain.DrainWait;
 import io.github.serfhandler.app.publish.LastCopies;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.TagChange;
 import io.github.serfhandler.schedule.DaemonThreads;
@@ -34,7 +34,7 @@ import java.util.concurrent.TimeoutException;
  * <p>Each step runs on its own thread and is abandoned at a deadline, because the network, the disk
  * or the other nodes may be gone already. Only a {@link DrainTimeout} extends the deadline.
  */
-final class Shutdown {
+public final class Shutdown {
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(5);
 
   /** Docker kills a container after 10 s, in which the daemon must stop too. */
@@ -61,19 +61,19 @@ final class Shutdown {
     void run(SerfClient client) throws IOException, InterruptedException;
   }
 
-  Shutdown(Invocation invocation, boolean isEphemeral, boolean isContainer) {
+  public Shutdown(Invocation invocation, boolean isEphemeral, boolean isContainer) {
     this.invocation = invocation;
     this.settings = invocation.settings();
     this.isEphemeral = isEphemeral;
     this.isContainer = isContainer;
   }
 
-  void run() throws InterruptedException {
+  public void run() throws InterruptedException {
     long deadline =
         System.nanoTime() + (isContainer ? CONTAINER_DRAIN_LIMIT : DRAIN_LIMIT).toNanos();
     Future<?> drain = start(this::drain);
     Future<?> tag =
-        start(client -> client.setTags(TagChange.none().set(Node.STATE_TAG, Node.SHUTDOWN)));
+        start(client -> client.setTags(TagChange.none().set(StateTag.NAME, StateTag.SHUTDOWN)));
     await(tag, deadline, "announce the shutdown in the Serf tags");
     Optional<String> unused = failure(drain, deadline); // The drain timeout is known by then.
     boolean isCapped = isEphemeral && drainTimeout.compareTo(MAX_EPHEMERAL_DRAIN_TIMEOUT) > 0;
