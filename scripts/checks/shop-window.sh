@@ -66,7 +66,7 @@ check_window() {
   end_window_step
 
   begin_step 'ten reloads'
-  for ttl in 1 0; do
+  for ttl in 1 2; do
     for host in $machines_in_window; do
       must on "$host" sh -ec "echo 'dns.ttl: ${ttl}s' >/etc/serf-handler/serf-handler.yml.d/ttl.yml; systemctl reload serf-handler"
     done
@@ -87,6 +87,7 @@ check_window() {
   await reports_failure_of "$replica"
   ! try reports_failure_of app1 || fail 'status reports the planned absence of app1'
   must machines boot app1 "$replica"
+  must in_parallel 'db cache' replicate
   await cache_is_replicated
   end_restarts
 }

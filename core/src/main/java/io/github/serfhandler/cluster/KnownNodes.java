@@ -483,6 +483,25 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
         && !Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(known.rebootAt + REBOOT_MILLIS - now));
   }
 
+  /**
+   * Returns whether a member list may stem from the moment after a restart of a Serf agent. That
+   * agent lacks the tags of its daemon, and the local one also lacks members.
+   */
+  public boolean suggestsRestart(Catalog members, long now) {
+    Predicate<Node> lacksTags =
+        node ->
+            node.status() == MemberStatus.ALIVE
+                && !node.tags().containsKey(StateTag.NAME)
+                && !hasDaemonTag(node);
+    return members.node(self).filter(lacksTags).isPresent()
+        || nodes.entrySet().stream()
+            .filter(
+                one -> one.getValue().status == MemberStatus.ALIVE && !one.getValue().isGone(now))
+            .filter(
+                one -> one.getValue().release == Release.CURRENT && one.getValue().rebootAt == 0)
+            .anyMatch(one -> members.node(one.getKey()).map(lacksTags::test).orElse(true));
+  }
+
   /** Returns whether Serf lists a member as alive. */
   public static boolean isAlive(Catalog members, String name) {
     return members.node(name).filter(node -> node.status() == MemberStatus.ALIVE).isPresent();

@@ -163,7 +163,8 @@ public enum ProblemCode {
   ERROR_RATE_HIGH(148, Kind.SERVICE),
   CONFIG_NOT_COMPARED(149, Kind.CONFIG),
   API_CLIENT_REJECTED(150, Kind.MACHINE),
-  API_UNSUPPORTED(151, Kind.MACHINE);
+  API_UNSUPPORTED(151, Kind.MACHINE),
+  NODE_REBOOTING(152, Kind.NODE);
 
   private final int number;
   private final Kind kind;

@@ -364,7 +364,7 @@ public final class Daemon {
       if (!isReady && next == null && running.readiness().isReached()) {
         isReady = true;
         state.watchdog().reportReady();
-        reply.send("applied");
+        reply.send(state.network().hasNewFailure() ? ReloadReply.INCOMPLETE : "applied");
       }
       if (stop.await(isReady && next == null ? pause : shorter(pause, RELOAD_POLL_INTERVAL))) {
         break;

@@ -22,6 +22,9 @@ final class ReloadReply {
   /** The first word of the reply that makes the command fail. */
   static final String REJECTED = "rejected";
 
+  /** The reply if the settings apply, but a new address cannot be opened yet. */
+  static final String INCOMPLETE = REJECTED + " an address; the log names it";
+
   private final @Nullable Path file;
   private @Nullable OutputStream out;
 

@@ -36,6 +36,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Poller;
 import io.github.serfhandler.service.DownReasons;
 import java.time.Clock;
 import java.time.Duration;
@@ -117,7 +118,7 @@ public record ClusterReport(
     KnownNodes before = new AgentClient(settings).knownNodes();
     try (SerfReader client = pacing.apply(RelayClient.reader(settings))) {
       String self = client.agentName();
-      Catalog members = Factories.catalog(settings, client.members());
+      Catalog members = readMembers(settings, client, isDaemonRunning ? before : KnownNodes.NONE);
       Snapshot snapshot = new Snapshot(self, members, View.EMPTY, Map.of());
       boolean isAlone =
           members.nodes().stream().noneMatch(node -> isAlive(node) && !node.name().equals(self));
@@ -188,6 +189,32 @@ public record ClusterReport(
           status.rollouts(),
           uses);
     }
+  }
+
+  /**
+   * Waits briefly if a restart of a Serf agent may explain that a service has no healthy instance.
+   * The daemons keep that agent's instances in rotation meanwhile.
+   */
+  private static Catalog readMembers(Settings settings, SerfReader client, KnownNodes known) {
+    Poller poller = new Poller(Duration.ofSeconds(3), Duration.ofMillis(200));
+    Catalog members = Factories.catalog(settings, client.members());
+    try {
+      while (known.suggestsRestart(members, System.currentTimeMillis())
+          && hasOutage(members)
+          && poller.awaitRetry()) {
+        members = Factories.catalog(settings, client.members());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return members;
+  }
+
+  private static boolean hasOutage(Catalog members) {
+    Catalog strict = members.withFailOpen(false);
+    return strict.nodes().stream()
+        .flatMap(node -> node.down().stream())
+        .anyMatch(one -> strict.healthy(one.product(), one.service()).isEmpty());
   }
 
   /** Reads from the guard's state which of the failed nodes have lost their addresses. */

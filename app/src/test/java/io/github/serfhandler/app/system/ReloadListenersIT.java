@@ -14,7 +14,9 @@ import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,6 +25,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -175,6 +178,17 @@ class ReloadListenersIT {
       assertThat(query.join().body()).contains("web1");
       assertThat(statusLine(api, "GET /v1/kv/?keys")).endsWith("200");
     }
+  }
+
+  @Test
+  void reportsANewAddressThatIsInUseAndKeepsTrying() throws Exception {
+    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      apiPort = other.getLocalPort();
+      assertThat(reload(WEB)).startsWith("rejected");
+      assertThat(reload(WEB + "dns.ttl: 2s")).as("an unrelated change").isEqualTo("applied");
+    }
+    Waiting.until(
+        "the API", () -> assertThat(get(HEALTH, "")).succeedsWithin(Duration.ofMinutes(1)));
   }
 
   @Test

@@ -146,7 +146,7 @@ public final class AbsentNodes {
    */
   static List<Problem> notes(Set<String> absent, Predicate<String> hasShutDown) {
     return Stream.of(
-            Problem.note(ProblemCode.DRAINED_NODE_DOWN, "node is rebooting or switched off")
+            Problem.note(ProblemCode.NODE_REBOOTING, "node is rebooting or switched off")
                 .because("it has announced its shutdown")
                 .fix("wait; its instances return to rotation when their checks pass after the boot")
                 .on(absent.stream().filter(hasShutDown).toList()),

@@ -96,7 +96,9 @@ public final class ClusterProblems {
     /** The alive nodes on which the port of the service has only just closed. */
     final Set<String> restarting = new TreeSet<>();
 
-    /** The alive nodes on which the service is new, and has not passed its checks yet. */
+    /**
+     * The alive nodes on which the service is new or undrained, and has not passed its checks yet.
+     */
     final Set<String> starting = new TreeSet<>();
 
     /** The container or ID to which the reason of a node applies; may be empty. */
@@ -127,7 +129,10 @@ public final class ClusterProblems {
           all.of(service.product(), service.service(), node.instance(service)).orElse(Reason.NONE);
       reasons.merge(node.name(), reason, (first, next) -> next.isPlanned() ? first : next);
       // Without a reason, no health check is involved: the tag was set manually.
-      if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
+      boolean isAwaited = reason.code() == Reason.Code.AWAITING_CHECK;
+      if (!reason.equals(Reason.NONE)
+          && (isAwaited || !reason.isPlanned())
+          && !service.isStandby()) {
         nodesWith(reason).add(node.name());
         List<NamedInstance> ids = NamedInstance.of(node.name(), service);
         names.put(node.name(), ids.size() == 1 ? ids.get(0).name() : "");
@@ -138,7 +143,7 @@ public final class ClusterProblems {
     private Set<String> nodesWith(Reason reason) {
       return switch (reason.code()) {
         case PORT_CLOSED -> restarting;
-        case STARTING -> starting;
+        case STARTING, AWAITING_CHECK -> starting;
         default -> broken;
       };
     }
@@ -416,11 +421,7 @@ public final class ClusterProblems {
         (nodes, names) -> {
           others.removeAll(nodes);
           problems.add(
-              Problem.critical(ProblemCode.SERVICE_DOWN, outText(names))
-                  .because(nodes.size() == 1 ? "its node failed" : "all its nodes failed")
-                  .fix(remedy(nodes))
-                  .naming(names.size() == 1 ? names.get(0) : "")
-                  .on(nodes));
+              withoutNodes(names, nodes).naming(names.size() == 1 ? names.get(0) : "").on(nodes));
         });
     Set<String> ephemeral = new TreeSet<>(others);
     ephemeral.removeIf(name -> snapshot.node(name).filter(Node::isEphemeral).isEmpty());
@@ -447,6 +448,17 @@ public final class ClusterProblems {
               .fix(remedy(others))
               .on(others));
     }
+  }
+
+  private Problem withoutNodes(List<String> services, Set<String> nodes) {
+    Problem problem = Problem.critical(ProblemCode.SERVICE_DOWN, outText(services));
+    return nodes.stream().allMatch(name -> AbsentNodes.hasShutDown(snapshot.catalog(), name))
+        ? problem
+            .because("each of its nodes is rebooting or switched off")
+            .fix("wait for the reboot, or start a machine")
+        : problem
+            .because(nodes.size() == 1 ? "its node failed" : "all its nodes failed")
+            .fix(remedy(nodes));
   }
 
   /**

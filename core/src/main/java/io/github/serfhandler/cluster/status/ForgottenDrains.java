@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.status;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -37,6 +38,7 @@ final class ForgottenDrains {
     List<Problem> notes = new ArrayList<>();
     for (Node node : catalog.nodes()) {
       if (node.status() != MemberStatus.ALIVE
+          || StateTag.isShuttingDown(node)
           || node.services().stream().noneMatch(ForgottenDrains::mayBeDrained)) {
         continue;
       }

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param reason the reason to show while the service is drained
  * @param keepsReason whether an earlier drain by an operator keeps its reason
  * @param mustExist false if the service may register later
- * @param isShutdown whether this is {@link #SHUTDOWN}
+ * @param isAutomatic whether a shutdown or an automatic start has caused the request. Such a drain
+ *     lasts until the next boot, and such an undrain ends only the drains by {@link #UNIT}.
  */
 public record DrainRequest(
     @Nullable String typed,
@@ -35,7 +36,10 @@ public record DrainRequest(
     String reason,
     boolean keepsReason,
     boolean mustExist,
-    boolean isShutdown) {
+    boolean isAutomatic) {
+  /** Begins the reason of a drain by the service's own unit. It is stored, so it cannot change. */
+  public static final String UNIT = "by the systemd unit of the service";
+
   /** Drains all services until the next boot. An earlier release recognises the reason. */
   public static final DrainRequest SHUTDOWN =
       new DrainRequest(
@@ -44,7 +48,7 @@ public record DrainRequest(
           LegacyReasons.SHUTDOWN,
           /* keepsReason= */ true,
           /* mustExist= */ false,
-          /* isShutdown= */ true);
+          /* isAutomatic= */ true);
 
   /** Creates the request of a user. */
   public DrainRequest(
@@ -53,15 +57,15 @@ public record DrainRequest(
       String reason,
       boolean keepsReason,
       boolean mustExist) {
-    this(typed, inUse, reason, keepsReason, mustExist, /* isShutdown= */ false);
+    this(typed, inUse, reason, keepsReason, mustExist, /* isAutomatic= */ false);
   }
 
   /**
    * The result of a drain request. Immutable.
    *
    * @param service the service with its product, a container or ID, or {@link LocalServices#ALL}
-   * @param isNodeDrained whether nothing changed because the whole node is drained, so that a
-   *     single service cannot be undrained
+   * @param isKept whether an undrain has changed nothing, because the whole node is drained, or
+   *     because it is automatic and a user has drained the service
    * @param changed the instances that were drained or undrained
    * @param downByHand the instances that stay out of rotation because the tag {@code down} was set
    *     manually
@@ -70,20 +74,20 @@ public record DrainRequest(
    */
   public record Outcome(
       String service,
-      boolean isNodeDrained,
+      boolean isKept,
       List<String> changed,
       List<String> downByHand,
       String unsaved,
       List<String> awaited) {
     Outcome withUnsaved(String reason) {
-      return new Outcome(service, isNodeDrained, changed, downByHand, reason, awaited);
+      return new Outcome(service, isKept, changed, downByHand, reason, awaited);
     }
 
     /** Serializes this outcome for the daemon's response. */
     public JsonObject json() {
       return JsonObject.builder()
           .put("service", service)
-          .put("isNodeDrained", isNodeDrained)
+          .put("isNodeDrained", isKept)
           .put("changed", JsonArray.ofTexts(changed))
           .put("downByHand", JsonArray.ofTexts(downByHand))
           .put("unsaved", unsaved)
@@ -108,7 +112,7 @@ public record DrainRequest(
   public JsonObject json() {
     JsonObject.Builder json =
         JsonObject.builder().put("inUse", inUse).put("reason", reason).put("mustExist", mustExist);
-    json.put("keepsReason", keepsReason).put("isShutdown", isShutdown);
+    json.put("keepsReason", keepsReason).put("isAutomatic", isAutomatic);
     return (typed == null ? json : json.put("typed", typed)).build();
   }
 
@@ -120,7 +124,7 @@ public record DrainRequest(
         json.required("reason").asText(),
         Json.isTrue(json, "keepsReason"),
         json.required("mustExist").asBoolean(),
-        Json.isTrue(json, "isShutdown"));
+        Json.isTrue(json, "isAutomatic"));
   }
 
   /**
@@ -146,7 +150,7 @@ public record DrainRequest(
       services.drainer().endShutdown(); // No daemon does it after the boot.
     }
     Outcome outcome = services.drainer().apply(this);
-    if (serf != null && outcome.unsaved.isEmpty() && !outcome.isNodeDrained) {
+    if (serf != null && outcome.unsaved.isEmpty() && !outcome.isKept) {
       LocalTags.Change unused = services.announceWithoutLock(serf);
     }
     return outcome;

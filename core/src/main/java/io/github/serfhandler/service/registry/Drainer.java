@@ -111,12 +111,13 @@ public final class Drainer {
     boolean inUse = request.inUse();
     boolean isNamed = !target.entries().isEmpty();
     boolean isAll = service.equals(LocalServices.ALL);
-    if (inUse && !isAll && isNodeDrained()) {
-      return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "", List.of());
+    boolean isKept = request.isAutomatic() && drains.hasDrainOfUser(service);
+    if (inUse && (isKept || (!isAll && isNodeDrained()))) {
+      return new Outcome(service, /* isKept= */ true, List.of(), List.of(), "", List.of());
     }
     Map<String, String> before = drained();
 
-    if (request.isShutdown()) {
+    if (!inUse && request.isAutomatic()) {
       drains.addShutdown();
     } else if (!inUse) {
       List<String> added = new ArrayList<>(isNamed ? target.entries() : List.of(service));
@@ -138,7 +139,7 @@ public final class Drainer {
     List<String> byHand = inUse ? announcer.report().downByHand() : List.of();
     return new Outcome(
         service,
-        /* isNodeDrained= */ false,
+        /* isKept= */ false,
         List.copyOf(changed),
         byHand.stream().filter(one -> isAll || ServiceTags.matches(one, service)).toList(),
         /* unsaved= */ "",

@@ -4,6 +4,7 @@ import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.NotAllowedException;
@@ -391,20 +392,32 @@ final class Drains {
     remove(List.of(service.endpoint(), entryOf(service)), /* withIds= */ false, by);
   }
 
-  private void remove(List<String> services, boolean withIds, Owner by) {
+  /** Returns whether someone other than its unit has drained a service, or any for {@code ALL}. */
+  boolean hasDrainOfUser(String service) {
+    Predicate<String> same = entriesOf(List.of(service), /* withIds= */ true);
+    return drained.drains().entrySet().stream()
+        .filter(one -> service.equals(LocalServices.ALL) || same.test(one.getKey()))
+        .map(Map.Entry::getValue)
+        .anyMatch(one -> one.code() == Code.DRAINED && !one.reason().startsWith(DrainRequest.UNIT));
+  }
+
+  private Predicate<String> entriesOf(List<String> services, boolean withIds) {
     Map<String, List<String>> byName =
         services.stream()
             .map(registrations::full)
             .collect(Collectors.groupingBy(ServiceTags::withoutPort));
-    Predicate<String> same =
-        old -> {
-          if (isOfId(old) && !withIds) {
-            return services.contains(old);
-          }
-          String full = registrations.full(named(old).map(Registration::endpoint).orElse(old));
-          return byName.getOrDefault(ServiceTags.withoutPort(full), List.of()).stream()
-              .anyMatch(one -> isSame(full, one));
-        };
+    return old -> {
+      if (isOfId(old) && !withIds) {
+        return services.contains(old);
+      }
+      String full = registrations.full(named(old).map(Registration::endpoint).orElse(old));
+      return byName.getOrDefault(ServiceTags.withoutPort(full), List.of()).stream()
+          .anyMatch(one -> isSame(full, one));
+    };
+  }
+
+  private void remove(List<String> services, boolean withIds, Owner by) {
+    Predicate<String> same = entriesOf(services, withIds);
     change(
         present -> {
           requireMayChange(present, same, by);

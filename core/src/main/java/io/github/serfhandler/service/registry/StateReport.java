@@ -194,7 +194,9 @@ record StateReport(
     Code kind =
         checks.mayBeRestarting()
             ? Code.PORT_CLOSED
-            : checks.startRemaining(now) > 0 ? Code.STARTING : Code.CHECK_FAILED;
+            : checks.startRemaining(now) > 0 && !isStandby(registered)
+                ? Code.STARTING
+                : Code.CHECK_FAILED;
     return new ServiceState(service, status, why, since, /* drained= */ false, kind);
   }
 

@@ -1,6 +1,7 @@
 package io.github.serfhandler.service.replication;
 
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
@@ -30,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *     #GRACE_NANOS}, in which serf-handler restores the tags.
  * </table>
  *
- * <p>A node that was down may have rebooted. Its copy then does not apply at all, unless the tags
- * name it or a predecessor.
+ * <p>A node that was down, or has announced its shutdown, may have rebooted. Its copy then does not
+ * apply at all, unless the tags name it or a predecessor.
  */
 final class RecordAge {
   /** How long tags may be missing, or lag behind before the owner is asked for its record. */
@@ -167,7 +168,10 @@ final class RecordAge {
       base = isKnown && (isNewTag || tag.equals(hash)) ? node.tags() : base;
       tags = node.tags();
     }
-    isDoubtful = !isAlive || (isDoubtful && !isKnown);
+    // A reboot can be too quick for Serf to notice.
+    boolean hasRebooted =
+        tag == null && tags != null && StateTag.SHUTDOWN.equals(tags.get(StateTag.NAME));
+    isDoubtful = !isAlive || hasRebooted || (isDoubtful && !isKnown);
     if (!isAlive && node.status() != MemberStatus.FAILED) {
       return new Verdict(Source.TAGS, null);
     } else if (isKnown) {

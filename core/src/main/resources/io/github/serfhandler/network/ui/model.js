@@ -14,7 +14,7 @@ const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 const PLANNED = { DRAINED: 'drained', SHUTDOWN: 'drained', SET_BY_HAND: 'drained', AWAITING_CHECK: 'starting', RETURNING: 'starting' }
 
 /** The codes of the notes that report a failed node as expected. */
-const EXPECTED = ['drained_node_down', 'ephemeral_node_failed']
+const EXPECTED = ['drained_node_down', 'node_rebooting', 'ephemeral_node_failed']
 
 /** Matches the address of an instance that does not use its node's address, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
 const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/

@@ -342,6 +342,26 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void anInstanceThatAwaitsItsCheckAfterABootIsStarting() {
+    String web = "svc=shop/web:80";
+    String awaited = "returns after the next successful check, as it was drained";
+    reasons = Map.of("web2", Map.of("shop/web:80", awaited));
+
+    assertThat(problems(node(1, ALIVE, web), node(2, ALIVE, web, "down=shop/web:80")))
+        .singleElement()
+        .satisfies(problem(NOTE, ProblemCode.INSTANCE_RESTARTING, "web2"));
+  }
+
+  @Test
+  void anOutageAfterAnAnnouncedShutdownDoesNotBlameTheNetwork() {
+    assertThat(
+            problems(node(1, ALIVE), node(2, FAILED, "svc=shop/web:80", "serf_handler=shutdown")))
+        .singleElement()
+        .returns(ProblemCode.SERVICE_DOWN, Problem::code)
+        .returns("wait for the reboot, or start a machine", Problem::remedy);
+  }
+
+  @Test
   void reportsWhichServicesAFailedNodeHad() {
     Member web2 = node(2, FAILED, "svc=shop/web:80,shop/db:1");
     Member web3 = node(3, FAILED, "svc=shop/web:80");

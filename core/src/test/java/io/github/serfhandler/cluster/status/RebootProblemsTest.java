@@ -11,6 +11,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.service.DownReasons;
 import java.time.Duration;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class RebootProblemsTest {
   private static final String DAEMON = "config_peer=7947";
   private static final String SHUTDOWN = "serf_handler=shutdown";
-  private static final String REBOOTING = "note drained_node_down";
+  private static final String REBOOTING = "note node_rebooting";
 
   private long now = 1_000_000;
   private KnownNodes known = KnownNodes.NONE;
@@ -106,6 +107,28 @@ class RebootProblemsTest {
     assertThat(see(FAILED, DAEMON, SHUTDOWN)).containsExactly(REBOOTING);
     assertThat(see(ALIVE, DAEMON)).containsExactly("critical daemon_unavailable");
     assertThat(see(FAILED, DAEMON)).containsExactly("critical node_isolated");
+  }
+
+  @Test
+  void onlyAnUnexplainedLossOfTagsOrMembersSuggestsARestartOfSerf() {
+    known = known.withReleases(Map.of("lb1", Release.CURRENT));
+    Member self = member("web1", "10.0.0.1", ALIVE, DAEMON);
+    Member other = member("lb1", "10.0.0.2", ALIVE, DAEMON);
+    Member bare = member("lb1", "10.0.0.2", ALIVE);
+
+    assertThat(suggestsRestart(self, bare)).isTrue();
+    assertThat(suggestsRestart(member("web1", "10.0.0.1", ALIVE), other)).isTrue();
+    assertThat(suggestsRestart(self)).isTrue();
+
+    assertThat(suggestsRestart(self, other)).isFalse();
+    assertThat(suggestsRestart(self, member("lb1", "10.0.0.2", FAILED))).isFalse();
+    known = known.next("web1", Catalog.of(List.of(self)), /* mayHaveRestarted= */ true, now);
+    pass(Duration.ofSeconds(5));
+    assertThat(suggestsRestart(self)).as("lb1 has had time to rejoin").isFalse();
+  }
+
+  private boolean suggestsRestart(Member... members) {
+    return known.suggestsRestart(Catalog.of(List.of(members)), now);
   }
 
   @Test

@@ -51,6 +51,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -2245,6 +2246,32 @@ class LocalServicesTest {
     assertThat(after.services().get(0).unmaskedReason())
         .returns(Reason.Code.DRAINED, Reason::code)
         .returns("new disk", Reason::detail);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "shop/web, by root, shop/web, true",
+    "shop/web:80, by root: new disk, shop/web, true",
+    "shop/web, by root, , true",
+    "shop/web, by the systemd unit of the service, shop/web, false",
+    ", by the systemd unit of the service: stopped, , false"
+  })
+  void anAutomaticStartEndsOnlyTheDrainOfItsUnit(
+      @Nullable String drained, String reason, @Nullable String started, boolean staysDrained) {
+    services.registrar().register(web(80), Owner.TRUSTED);
+    services.drainer().drain(drained == null ? LocalServices.ALL : drained, reason, Owner.OPERATOR);
+
+    DrainRequest start =
+        new DrainRequest(
+            started,
+            /* inUse= */ true,
+            "",
+            /* keepsReason= */ true,
+            /* mustExist= */ false,
+            /* isAutomatic= */ true);
+
+    assertThat(services.drainer().apply(start).isKept()).isEqualTo(staysDrained);
+    assertThat(services.services()).singleElement().returns(staysDrained, ServiceState::drained);
   }
 
   @Test

@@ -201,6 +201,11 @@ final class ApiService implements PortService {
         .toList();
   }
 
+  @Override
+  public List<String> failedAddresses() {
+    return Stream.of(port, socket).flatMap(Opener::failedAddress).toList();
+  }
+
   private static List<FileFingerprint> certificateFiles(Settings settings) {
     return Stream.of(SettingsTable.API_CERT_FILE, SettingsTable.API_KEY_FILE)
         .flatMap(setting -> settings.get(setting).stream())

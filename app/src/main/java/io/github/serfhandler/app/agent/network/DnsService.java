@@ -129,6 +129,11 @@ final class DnsService implements PortService {
   }
 
   @Override
+  public List<String> failedAddresses() {
+    return openers.values().stream().flatMap(Opener::failedAddress).toList();
+  }
+
+  @Override
   public synchronized void close() {
     servers.values().forEach(DnsServer::close);
   }

@@ -73,6 +73,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   private volatile Settings settings = Settings.defaults();
   private volatile Settings applied = settings;
+  private volatile List<String> earlierFailures = List.of();
 
   /** Completes when there is a first snapshot, or no hope of one. Requests wait until then. */
   volatile CompletableFuture<@Nullable Void> opening = CompletableFuture.completedFuture(null);
@@ -154,6 +155,15 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     return applied == settings;
   }
 
+  /** Returns whether an address cannot be opened that had not failed before the latest settings. */
+  public boolean hasNewFailure() {
+    return !earlierFailures.containsAll(failures());
+  }
+
+  private List<String> failures() {
+    return ports.stream().flatMap(port -> port.service.failedAddresses().stream()).toList();
+  }
+
   /** Serves requests from this backend instead of the previous one. */
   public void attach(Backend next) {
     backend = next;
@@ -183,6 +193,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   /** Asynchronously opens and closes ports to match the settings. */
   public synchronized void apply(Settings next) {
+    earlierFailures = failures();
     settings = next;
     if (worker.isStarted()) {
       worker.signal();

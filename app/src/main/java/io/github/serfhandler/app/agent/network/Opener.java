@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Opens a port or a socket, retrying with backoff. Each new reason for a failure is logged with a
@@ -25,6 +26,7 @@ final class Opener {
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
 
   private final Setting<?> listenSetting;
+  private final boolean isBridge;
   private final Backoff backoff;
   private String lastReason = "";
   private boolean isOpen;
@@ -43,8 +45,8 @@ final class Opener {
   Opener(Setting<?> listenSetting) {
     this.listenSetting = listenSetting;
     // At boot, containers send their first queries right after Docker has created its bridge.
-    boolean isUrgent = listenSetting.equals(SettingsTable.DNS_BRIDGE);
-    this.backoff = new Backoff(FIRST_RETRY, isUrgent ? FIRST_RETRY : MAX_RETRY);
+    this.isBridge = listenSetting.equals(SettingsTable.DNS_BRIDGE);
+    this.backoff = new Backoff(FIRST_RETRY, isBridge ? FIRST_RETRY : MAX_RETRY);
   }
 
   /**
@@ -88,6 +90,11 @@ final class Opener {
 
   boolean isOpen() {
     return isOpen;
+  }
+
+  /** Returns the address that cannot be opened, unless it is a bridge, which may appear later. */
+  Stream<String> failedAddress() {
+    return problems.stream().filter(any -> !isBridge).map(Problem::identity);
   }
 
   /** Returns why the listener could not be opened; empty if it is open. Thread-safe. */

@@ -37,6 +37,11 @@ interface PortService extends SnapshotListener, Replica.Listener, AutoCloseable 
     return List.of();
   }
 
+  /** Returns a stable name for each address that cannot be opened. Thread-safe. */
+  default List<String> failedAddresses() {
+    return List.of();
+  }
+
   @Override
   void close();
 }

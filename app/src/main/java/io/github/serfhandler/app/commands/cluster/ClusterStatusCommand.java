@@ -19,6 +19,7 @@ import io.github.serfhandler.app.doctor.SerfStartCheck;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.client.SafeText;
@@ -83,8 +84,8 @@ public final class ClusterStatusCommand {
   private static final Problem NO_AGENT =
       Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond");
 
-  private final Invocation invocation;
-  private final AgentClient agent;
+  private Invocation invocation;
+  private AgentClient agent;
   private final boolean isJson;
   private final ProgressWait progress;
   private final boolean isColoured = StandardStreams.outWantsColour(System.getenv());
@@ -153,10 +154,12 @@ public final class ClusterStatusCommand {
     progress.restart();
     HealthyWait wait = new HealthyWait(System.nanoTime());
     while (true) {
-      ClusterReport report = read(wait.maxCheckAge(System.nanoTime()));
+      ClusterReport report = HealthyWait.withRestarts(read(wait.maxCheckAge(System.nanoTime())));
       int open = HealthyWait.openProblems(report);
       if (report.nodes() > 0) { // Otherwise the Serf agent is unavailable.
         progress.done(report.nodes() - open);
+      } else {
+        rereadSettings();
       }
       if (wait.isOver(report, System.nanoTime())
           || progress.isOver(ProgressThrottle.DEFAULT_TIMEOUT)) {
@@ -172,6 +175,16 @@ public final class ClusterStatusCommand {
         return HealthyWait.result(report);
       }
       wait.resumed(System.nanoTime());
+    }
+  }
+
+  /** A pending join writes the RPC key and the settings only when it succeeds. */
+  private void rereadSettings() {
+    try {
+      invocation = invocation.with(invocation.settings().reload());
+      agent = new AgentClient(invocation.settings());
+    } catch (SettingsException e) {
+      // The next poll tries again, and the daemon reports settings that stay invalid.
     }
   }
 

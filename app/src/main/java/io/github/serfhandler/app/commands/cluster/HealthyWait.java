@@ -2,10 +2,13 @@ package io.github.serfhandler.app.commands.cluster;
 
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Decides when {@code status --wait} ends: the cluster must have been healthy for five seconds, and
@@ -18,6 +21,9 @@ final class HealthyWait {
    * a few seconds.
    */
   private static final Duration HEALTHY_PERIOD = Duration.ofSeconds(5);
+
+  private static final Set<ProblemCode> RESTARTS =
+      Set.of(ProblemCode.INSTANCE_RESTARTING, ProblemCode.NODE_REBOOTING);
 
   private long healthySince;
   private boolean wasHealthy = true;
@@ -48,6 +54,23 @@ final class HealthyWait {
    */
   void resumed(long now) {
     healthySince = wasHealthy ? healthySince : now;
+  }
+
+  /** Turns the notes about restarts into warnings, because the next machine must wait for them. */
+  static ClusterReport withRestarts(ClusterReport report) {
+    List<Problem> problems = new ArrayList<>(report.problems());
+    problems.replaceAll(
+        one ->
+            RESTARTS.contains(one.code())
+                ? Problem.warning(one.code(), one.text())
+                    .because(one.reason())
+                    .fix(one.remedy())
+                    .naming(one.about())
+                    .on(one.nodes())
+                    .found(one.since())
+                : one);
+    problems.sort(Comparator.comparing(Problem::severity));
+    return report.with(problems);
   }
 
   /** Counts the problems that prolong the wait, once for each affected node. */

@@ -93,6 +93,7 @@ public final class DrainCommands {
   private final Invocation invocation;
   private final SerfClient client;
   private final boolean inUse;
+  private final boolean isAutomatic;
   private final boolean isWaiting;
   private final Path confDir;
   private final AgentClient agent;
@@ -107,7 +108,8 @@ public final class DrainCommands {
     this.agent = new AgentClient(invocation.settings());
     this.wait =
         new DrainWait(invocation, client, agent, inUse, invocation.given(ProgressThrottle.TIMEOUT));
-    this.isWaiting = invocation.value(WAIT) && !(inUse && UnitCommand.isStartedBySystemd());
+    this.isAutomatic = inUse && UnitCommand.isStartedBySystemd();
+    this.isWaiting = invocation.value(WAIT) && !isAutomatic;
   }
 
   public static Command drain() {
@@ -151,9 +153,10 @@ public final class DrainCommands {
         new DrainRequest(
             invocation.argument(0).orElse(null),
             inUse,
-            "by " + user() + (reason.isEmpty() ? "" : ": " + SafeText.shorten(reason, MAX_REASON)),
+            author() + (reason.isEmpty() ? "" : ": " + SafeText.shorten(reason, MAX_REASON)),
             /* keepsReason= */ given.isEmpty(),
-            /* mustExist= */ fault.isEmpty() && !(inUse && invocation.value(WAIT)));
+            /* mustExist= */ fault.isEmpty() && !(inUse && invocation.value(WAIT)),
+            isAutomatic);
     Optional<Outcome> fromDaemon = agent.order(order);
     Outcome outcome =
         fromDaemon.isPresent() ? fromDaemon.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
@@ -164,7 +167,7 @@ public final class DrainCommands {
               : "the change is not saved and applies only until serf-handler restarts: "
                   + outcome.unsaved());
     }
-    if (outcome.isNodeDrained()) {
+    if (outcome.isKept()) {
       return keepDrained(outcome.service());
     }
     boolean isAll = outcome.service().equals(LocalServices.ALL);
@@ -307,7 +310,10 @@ public final class DrainCommands {
   }
 
   private int keepDrained(String service) {
-    if (!invocation.value(WAIT)) {
+    if (isAutomatic) {
+      throw new FailedException(
+          "an automatic start does not end a user's drain; to end it, run: serf-handler undrain");
+    } else if (!invocation.value(WAIT)) {
       throw new FailedException(
           "cannot undrain a single service while the whole node is drained; to undrain"
               + " the node, run: serf-handler undrain");
@@ -320,10 +326,8 @@ public final class DrainCommands {
   }
 
   /** Returns who is draining the service, for the recorded reason. */
-  private static String user() {
-    return UnitCommand.isInUnit(System.getenv())
-        ? "the systemd unit of the service"
-        : Invocation.user();
+  private static String author() {
+    return UnitCommand.isInUnit(System.getenv()) ? DrainRequest.UNIT : "by " + Invocation.user();
   }
 
   /**

@@ -7,6 +7,7 @@ import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,21 @@ class HealthyWaitTest {
     assertThat(wait.isOver(report(false, "lb1"), 8 * SECOND)).isFalse();
     assertThat(wait.isOver(report(true), 9 * SECOND)).isFalse();
     assertThat(wait.isOver(WELL, 10 * SECOND)).isTrue();
+  }
+
+  @Test
+  void waitsForRebootsAndStartsButNotForOtherNotes() {
+    Problem drained = Problem.note(ProblemCode.INSTANCE_DRAINED, "drained");
+    assertThat(HealthyWait.withRestarts(WELL.with(List.of(drained))).isHealthy()).isTrue();
+
+    for (ProblemCode code : List.of(ProblemCode.NODE_REBOOTING, ProblemCode.INSTANCE_RESTARTING)) {
+      Problem restart = Problem.note(code, "restarting").on(List.of("web1"));
+      ClusterReport report = HealthyWait.withRestarts(WELL.with(List.of(drained, restart)));
+
+      assertThat(wait.isOver(report, 60 * SECOND)).isFalse();
+      assertThat(HealthyWait.result(report).isHealthy()).isFalse();
+      assertThat(report.problems().get(0).nodes()).containsExactly("web1");
+    }
   }
 
   @Test
