@@ -165,6 +165,7 @@ class TrainingIT {
             "--api-listen=127.0.0.1:" + port,
             "--dns-listen=127.0.0.1:" + dnsPort);
     agent.awaitErr("DNS server listening");
+    agent.awaitErr("HTTP API listening");
     agent.awaitErr("updated services.json"); // The API cannot respond before this update.
     URL services = URI.create("http://127.0.0.1:" + port + "/v1/health/service/web").toURL();
     try (InputStream answer = services.openStream()) {

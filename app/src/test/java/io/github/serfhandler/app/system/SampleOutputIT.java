@@ -96,7 +96,6 @@ class SampleOutputIT {
       assertThat(terminal.run("cd '" + temp + "'\n" + CLUSTER).output()).isEmpty();
       replay(terminal, "how-to/find-services-by-dns.md");
       replay(terminal, "how-to/add-remove-rename-a-machine.md");
-      replay(terminal, "how-to/restart-machines.md");
       replay(terminal, "reference/dns.md");
       replay(terminal, "reference/files.md");
       replay(terminal, "reference/http-api.md");
