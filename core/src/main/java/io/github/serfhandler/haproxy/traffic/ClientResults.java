@@ -24,8 +24,9 @@ import java.util.stream.IntStream;
  *       for ten seconds.
  *   <li>It is a warning once a tenth of the last minute's requests have failed, and until that
  *       share falls below a twentieth.
- *   <li>Both give way to a note once the service has recovered: the requests of the last 15 s have
- *       all succeeded, or significantly few of the last 9 s have failed, and less than a twentieth.
+ *   <li>Both give way to a note once the service has recovered: no request has failed for the 15 s
+ *       since a success, or significantly few of the last 9 s have failed, and less than a
+ *       twentieth.
  * </ul>
  */
 public final class ClientResults {
@@ -60,6 +61,9 @@ public final class ClientResults {
 
   /** Whether the latest requests show that any earlier failures have ended. */
   boolean hasRecovered;
+
+  /** Whether the last requests included a success. Clients may keep that connection for hours. */
+  private boolean endsWithSuccess;
 
   private boolean hasStopped;
   private boolean isUnanswered;
@@ -99,9 +103,11 @@ public final class ClientResults {
 
     FailureRate latest = failures(history.between(now - RECOVERY_SECONDS * SECOND, now));
     FailureRate longer = failures(history.between(now - CLEAN_SECONDS * SECOND, now));
+    FailureRate sample = counts.forClients();
+    endsWithSuccess = sample.isEmpty() ? endsWithSuccess : sample.failed() < sample.total();
     hasRecovered =
         (hasRecovered && latest.failed() == 0)
-            || (longer.failed() == 0 && !longer.isEmpty())
+            || (longer.failed() == 0 && endsWithSuccess)
             || (latest.share() < WARNING_SHARE / 2
                 && minute.minus(latest).evidenceAbove(latest) >= RECOVERY_EVIDENCE);
     failing = hasRecovered ? FailureRate.NONE : failing;

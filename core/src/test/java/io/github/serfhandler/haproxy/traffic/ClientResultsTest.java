@@ -92,6 +92,16 @@ class ClientResultsTest {
   }
 
   @Test
+  void recoversIfClientsKeepTheConnectionsThatFollowedTheLastFailure() {
+    reject(30, 40);
+    serve(1, 4, 20);
+    serve(13, 0, 0);
+    assertThat(isGreen()).isFalse();
+    serve(3, 0, 0);
+    assertThat(isGreen()).isTrue();
+  }
+
+  @Test
   void warnsAgainAtOnceIfTheFailureReturns() {
     serve(20, 0, 10);
     serve(10, 10, 0);
