@@ -50,6 +50,7 @@ class ReloadListenersIT {
   private final int dnsPort = FreePort.find();
   private final int peerPort = FreePort.find();
   private int apiPort = FreePort.find();
+  private String dnsHost = "127.0.0.1";
   private PackagedProgram daemon;
 
   @BeforeEach
@@ -72,10 +73,10 @@ class ReloadListenersIT {
         """
         conf_dir: %s/conf
         api.listen: 127.0.0.1:%d
-        dns.listen: 127.0.0.1:%d
+        dns.listen: %s:%d
         peer: {listen: '0.0.0.0:%d', secret: 0123456789abcdef}
         """
-                .formatted(temp, apiPort, dnsPort, peerPort)
+                .formatted(temp, apiPort, dnsHost, dnsPort, peerPort)
             + more);
   }
 
@@ -181,11 +182,17 @@ class ReloadListenersIT {
   }
 
   @Test
-  void reportsANewAddressThatIsInUseAndKeepsTrying() throws Exception {
+  void reportsANewAddressThatTheMachineLacks() throws Exception {
+    dnsHost = "192.0.2.1";
+    assertThat(reload(WEB)).startsWith("rejected");
+    assertThat(reload(WEB + "dns.ttl: 2s")).as("an unrelated change").isEqualTo("applied");
+  }
+
+  @Test
+  void waitsForAPortThatAnotherProgramStillUses() throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       apiPort = other.getLocalPort();
-      assertThat(reload(WEB)).startsWith("rejected");
-      assertThat(reload(WEB + "dns.ttl: 2s")).as("an unrelated change").isEqualTo("applied");
+      assertThat(reload(WEB)).isEqualTo("applied");
     }
     Waiting.until(
         "the API", () -> assertThat(get(HEALTH, "")).succeedsWithin(Duration.ofMinutes(1)));

@@ -30,6 +30,7 @@ final class Opener {
   private final Backoff backoff;
   private String lastReason = "";
   private boolean isOpen;
+  private volatile boolean isInUse;
   private volatile List<Problem> problems = List.of();
 
   /** An attempt to open the listener. */
@@ -68,10 +69,8 @@ final class Opener {
               ? ListenAddress.problem(listenSetting, address)
               : Optional.empty();
       String reason = problem.orElse(String.valueOf(e.getMessage()));
-      String fix =
-          e instanceof BindException && problem.isEmpty()
-              ? "stop the program that uses it, or change " + listenSetting
-              : "";
+      isInUse = e instanceof BindException && problem.isEmpty();
+      String fix = isInUse ? "stop the program that uses it, or change " + listenSetting : "";
       problems =
           List.of(
               Problem.critical(
@@ -92,9 +91,12 @@ final class Opener {
     return isOpen;
   }
 
-  /** Returns the address that cannot be opened, unless it is a bridge, which may appear later. */
+  /**
+   * Returns the address that cannot be opened, unless waiting may help: a bridge may appear later,
+   * and a switch from Consul stops the program that uses the port only after the reload.
+   */
   Stream<String> failedAddress() {
-    return problems.stream().filter(any -> !isBridge).map(Problem::identity);
+    return problems.stream().filter(any -> !isBridge && !isInUse).map(Problem::identity);
   }
 
   /** Returns why the listener could not be opened; empty if it is open. Thread-safe. */
