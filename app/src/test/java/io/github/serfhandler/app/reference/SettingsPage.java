@@ -87,7 +87,7 @@ final class SettingsPage {
         ```
         systemctl reload serf-handler
         ```
-        This command checks the settings file, sends SIGHUP to the daemon, and returns when DNS, the API and the files reflect the new settings. If the file has an error, or the Serf agent rejects the RPC key, the previous settings stay in effect, the reload fails, and `journalctl -u serf-handler` shows the reason.
+        This command checks the settings file, sends SIGHUP to the daemon, and returns when DNS, the API and the files reflect the new settings. If the file has an error, or the Serf agent rejects the RPC key, the previous settings stay in effect, the reload fails, and `journalctl -u serf-handler` shows the reason. The command also fails if the machine cannot listen at a new address of DNS or the API, although those settings stay in effect. If another program still uses the port, the command succeeds, so that you can stop that program next. In both cases, the daemon keeps trying, and `status` is critical.
 
         On SIGHUP, `agent`, `render` and `watch` reread the settings, secrets, handler JARs, templates and schemas, and log the changed settings. Running handlers [finish first](handlers.md#stop-and-reload), and so do the `reload` commands of files. Such a command may itself wait for systemd, so `systemctl reload` returns early if it has run any `systemctl` for 10 s, and at once if it reloads serf-handler. The settings then apply when the command has ended.
 
