@@ -39,6 +39,7 @@
   </modules>
 
   <properties>
+    <!-- Installed nodes run the Java 17 of Debian 12, and programs on it use the libraries. -->
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The build directory. The static analysis of ./test uses another one. -->
     <target>target</target>
@@ -63,7 +64,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <jspecify.version>1.0.1</jspecify.version>
-    <msgpack.version>0.9.12</msgpack.version>
+    <msgpack.version>0.9.15</msgpack.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <harrel.version>1.9.1</harrel.version>
@@ -76,25 +77,25 @@
     <prometheus.version>1.10.0</prometheus.version>
     <!-- Draws the dashboard. -->
     <preact.version>10.28.0</preact.version>
-    <junit.version>5.14.5</junit.version>
-    <!-- Stays at this version, which is for JUnit 5; see docs/adr/0002-few-libraries.md. -->
+    <junit.version>6.1.3</junit.version>
+    <!-- Stays at this version; see docs/adr/0002-few-libraries.md. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <!-- Tests compare our JSON reader with Jackson. The version that jsonschema uses. -->
-    <jackson.version>2.22.1</jackson.version>
-    <!-- Checks the JSON Schema of the settings in tests. The major version for Jackson 2. -->
-    <jsonschema.version>2.0.8</jsonschema.version>
+    <jackson.version>3.3.1</jackson.version>
+    <!-- Checks the JSON Schema of the settings in tests. -->
+    <jsonschema.version>3.0.9</jsonschema.version>
     <!-- Compares the public Java API with that of earlier builds, in a test. -->
-    <japicmp.version>0.27.0</japicmp.version>
-    <!-- The newest Error Prone that runs on JDK 17 (Debian 12). -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <errorprone.options>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringConcatToTextBlock:OFF -Xep:InlineMeSuggester:OFF -XepExcludedPaths:.*/generated-.*</errorprone.options>
+    <japicmp.version>1.1.0</japicmp.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <!-- Long messages may be constants. Callers never change a returned collection, so List.of() suits an early return. -->
+    <errorprone.options>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringConcatToTextBlock:OFF -Xep:InlineMeSuggester:OFF -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF -XepExcludedPaths:.*/generated-.*</errorprone.options>
     <!-- Tests have only the checks that find assertions without effect: all checks would take minutes. -->
     <errorprone.test-options>-XepDisableAllChecks -Xep:CheckReturnValue:ERROR -Xep:ReturnValueIgnored:ERROR -Xep:FormatString:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedVariable:ERROR</errorprone.test-options>
-    <googlejavaformat.version>1.28.0</googlejavaformat.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
   </properties>
 
   <dependencyManagement>
@@ -207,11 +208,11 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>
@@ -280,12 +281,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -365,7 +366,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <executions>
           <execution>
             <id>sources</id>
@@ -427,16 +428,6 @@
   </build>
 
   <profiles>
-    <!-- google-java-format 1.28.0 is the newest that runs on JDK 17, 1.30.0 the oldest that runs on 25. -->
-    <profile>
-      <id>format-on-new-jdk</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <googlejavaformat.version>1.30.0</googlejavaformat.version>
-      </properties>
-    </profile>
     <!-- Runs the integration tests. scripts/testing/testing.sh sets the variable for ./test and ./faults. -->
     <profile>
       <id>integration</id>
@@ -550,7 +541,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.7.0</version>
+            <version>3.8.0</version>
             <executions>
               <execution>
                 <id>enforce</id>
@@ -560,10 +551,10 @@
                 <configuration>
                   <rules>
                     <requireMavenVersion>
-                      <version>[3.8.0,)</version>
+                      <version>[3.10.0,)</version>
                     </requireMavenVersion>
                     <requireJavaVersion>
-                      <version>[17,)</version>
+                      <version>[25,)</version>
                     </requireJavaVersion>
                     <dependencyConvergence/>
                     <requirePluginVersions/>
@@ -586,7 +577,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <configuration>
               <java>
                 <googleJavaFormat>

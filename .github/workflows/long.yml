@@ -26,6 +26,7 @@ jobs:
           - part: reboots
           - part: churn
           - part: shop
+          - part: newest
           - part: manual
             conda: docker-compose traefik
           - part: consul

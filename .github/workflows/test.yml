@@ -45,7 +45,8 @@ jobs:
           path: /root/.m2/repository
           key: maven-${{ matrix.java }}-${{ hashFiles('pom.xml', '*/pom.xml', 'examples/fleet/pom.xml') }}
           restore-keys: maven-${{ matrix.java }}-
-      - run: SERF_HANDLER_JAVA_HOME=$JAVA_HOME .ci/run
+      # The static checks need JDK 25. The older JDKs show that the program still runs on them.
+      - run: SERF_HANDLER_JAVA_HOME=$JAVA_HOME ${{ matrix.java == 25 && '.ci/run' || './test' }}
         # Shorter than the job's, so that the logs of a test that hangs are uploaded too.
         timeout-minutes: 60
       - if: failure()

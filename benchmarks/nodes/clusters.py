@@ -11,7 +11,7 @@ import subprocess
 import sys
 import time
 import urllib.request
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from network import Loopback, Routed
 
@@ -43,6 +43,18 @@ def resolve(server: str, name: str) -> list[str]:
     # An A record with a compressed name has 16 bytes, and ends with the address.
     records = response[len(query) :][: 16 * int.from_bytes(response[6:8], "big")]
     return [socket.inet_ntoa(address) for (address,) in struct.iter_unpack("12x4s", records)]
+
+
+def wait_for(what: str, condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + CONVERGENCE_SECONDS
+    while time.monotonic() < deadline:
+        try:
+            if condition():
+                return
+        except (OSError, subprocess.CalledProcessError):
+            pass  # A file or port does not exist yet.
+        time.sleep(0.1)
+    sys.exit(f"timed out waiting for {what}")
 
 
 def process_stats() -> dict[int, list[str]]:

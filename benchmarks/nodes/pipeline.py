@@ -4,12 +4,11 @@ import json
 import os
 import shlex
 import subprocess
-import sys
 import time
 import urllib.request
 from collections.abc import Callable
 
-from clusters import CONVERGENCE_SECONDS, LAUNCHER
+from clusters import LAUNCHER, wait_for
 from network import isolate
 from part import FOLDER, report, rounds
 
@@ -25,18 +24,6 @@ def start(log: str, *command: str, **variables: str) -> None:
 
 def run(*command: str) -> bytes:
     return subprocess.run(command, capture_output=True, check=True).stdout
-
-
-def wait_for(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + CONVERGENCE_SECONDS
-    while time.monotonic() < deadline:
-        try:
-            if condition():
-                return
-        except (OSError, subprocess.CalledProcessError):
-            pass  # A file or port does not exist yet.
-        time.sleep(0.1)
-    sys.exit(f"timed out waiting for {what}")
 
 
 def boot() -> None:

@@ -1,7 +1,7 @@
 // Pins the Serf that the packages include, its libraries, and the Go that builds it.
 module serf-handler/included-serf
 
-go 1.26.12
+go 1.27.5
 
 tool github.com/hashicorp/serf/cmd/serf
 

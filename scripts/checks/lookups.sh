@@ -47,28 +47,28 @@ judge_status() { # MACHINES
   [ -s "$work/statuses" ] && ! grep -v ': ok$' "$work/statuses"
 }
 
+# Each function makes glibc resolve the cluster's names. The file /etc/resolves-serf tells "lookups" so.
+
 use_dnsmasq() {
   on "$1" sh -e <<'END'
+systemctl disable --now systemd-resolved
 serf-handler dns setup dnsmasq >/etc/serf-dnsmasq.conf
 printf '%s\n' '[Service]' 'Type=forking' 'ExecStart=dnsmasq --no-resolv --conf-file=/etc/serf-dnsmasq.conf' \
   '[Install]' 'WantedBy=multi-user.target' >/etc/systemd/system/dnsmasq.service
 systemctl enable --now dnsmasq
 rm -f /etc/resolv.conf
 echo 'nameserver 127.0.0.1' >/etc/resolv.conf
+touch /etc/resolves-serf
 END
 }
 
-# The package is not installed on the host, where it would replace /etc/resolv.conf.
+# Follows the instructions that "dns setup" prints.
 use_resolved() {
-  (cd "$work" && apt-get -q download systemd-resolved) || return
-  dpkg-deb --fsys-tarfile "$work"/systemd-resolved_*.deb | on "$1" tar -x --keep-directory-symlink -C / || return
   on "$1" sh -e <<'END'
-systemd-sysusers systemd-resolve.conf
-mkdir -p /etc/systemd/resolved.conf.d
-serf-handler dns setup systemd-resolved >/etc/systemd/resolved.conf.d/serf-handler.conf
-systemctl add-wants multi-user.target systemd-resolved
-systemctl start systemd-resolved
-rm -f /etc/resolv.conf
-echo 'nameserver 127.0.0.53' >/etc/resolv.conf
+serf-handler dns setup >/run/dns-setup
+file=$(sed -n 's/^# File: //p' /run/dns-setup)
+install -D -m 644 /run/dns-setup "$file"
+sed -n 's/^# Then run: //p' "$file" | sh -e
+touch /etc/resolves-serf
 END
 }

@@ -201,7 +201,7 @@ explain_missing() {
 }
 
 use_maven_wrapper() {
-  say "found no Maven 3.8 or newer; using $home/mvnw, which downloads it once"
+  say "found no Maven that is new enough; using $home/mvnw, which downloads it once"
   export PATH="$home/scripts/build/wrapper:$PATH"
 }
 

@@ -91,6 +91,28 @@ part_churn() {
 # examples/shop on installed machines: PostgreSQL, Redis, gRPC, WebSockets, releases and failovers
 part_shop() { check shop scripts/checks/check-shop all; }
 
+# installed machines with Debian 13, and the newest HAProxy, Docker and Java: DNS, containers, the shop and its maintenance window
+part_newest() {
+  need_packages debootstrap
+  MACHINES_ROOT=$(scripts/testing/newest-debian 2>"$results/newest-debian.log") ||
+    { say "cannot make Debian 13; see $results/newest-debian.log" && return 1; }
+  export MACHINES_ROOT
+  say "the machines have $(xargs <"$MACHINES_ROOT/versions")"
+  check newest-cluster scripts/checks/check-cluster
+  check newest-shop scripts/checks/check-shop
+  check newest-window scripts/checks/check-shop window
+  step newest-platform './test long newest' lists_platform
+}
+
+# The manual's table of tested platforms names the versions with which the part "newest" has run.
+lists_platform() {
+  version() { sed -n "s/^$1[^\t]*\t\($2\).*/\1/p" "$MACHINES_ROOT/versions"; }
+  row="| Debian 13, amd64, with systemd $(version systemd '[0-9]*'), HAProxy $(version haproxy '[0-9]*\.[0-9]*'),"
+  row="$row Docker $(version docker '[0-9]*\.[0-9]*') and Java $(version openjdk '[0-9]*') |"
+  grep -qF -- "$row" docs/how-to/install.md ||
+    { say "if the checks have passed, update TestedVersions, and begin the row in docs/how-to/install.md with: $row" && return 1; }
+}
+
 # the pages on deployment, HTTPS and developing an application; needs traefik and docker-compose on the PATH
 part_manual() {
   need_packages python3-pip

@@ -1,6 +1,6 @@
 module example/client
 
-go 1.23.8
+go 1.27
 
 require (
 	github.com/spf13/viper v1.21.0

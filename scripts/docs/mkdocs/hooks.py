@@ -44,7 +44,8 @@ def on_config(config):
     config["repo_url"] = REPOSITORY
     config["repo_name"] = urllib.parse.urlsplit(REPOSITORY).path.strip("/")
     config["copyright"] = f"serf-handler {VERSION}"
-    config["nav"] = navigation()
+    # scripts/docs/site adds the Javadoc after MkDocs has run.
+    config["nav"] = [*navigation(), {"Java API (Javadoc)": os.environ["SITE_URL"] + "javadoc/"}]
     definitions.clear()
     return config
 

@@ -28,6 +28,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.haproxy.HaproxyUpdater;
 import io.github.serfhandler.json.JsonValue;
@@ -191,10 +192,9 @@ class ArchitectureTest {
   @ArchTest
   static void theFailoverOfHaproxyReachesNoFile(JavaClasses classes) {
     Deque<JavaCodeUnit> pending = new ArrayDeque<>(classes.get(HaproxyUpdater.class).getMethods());
-    pending.removeIf(
-        method ->
-            !method.getModifiers().contains(JavaModifier.SYNCHRONIZED)
-                && !method.getName().matches("updateInMemory|pollRequests"));
+    pending.removeIf(method ->
+        !method.getModifiers().contains(JavaModifier.SYNCHRONIZED)
+            && !method.getName().matches("updateInMemory|pollRequests|replaceOverdueUpdate"));
     assertThat(pending).isNotEmpty();
     Set<JavaCodeUnit> seen = new HashSet<>(pending);
     while (!pending.isEmpty()) {
@@ -262,7 +262,7 @@ class ArchitectureTest {
           // Compares with the time of a file or of another process.
           "DamagedFiles|StagedFile|DrainFile|KeyringFile|RecordFiles|NodeRecords|FolderIndex",
           "source\\.directory\\..*|SourceAge|SourceSnapshot|SupervisedPrograms.read",
-          "DockerEngine|RemoteMembers|CommandRoutes|Machine.isRestarting",
+          "LocalStore.lastWrite|DockerEngine|RemoteMembers|CommandRoutes|Machine.isRestarting",
           // Exposed types, whose signatures are fixed, and the code that they create or use.
           "ConfigIndex|ConfigStoreSettings|Purges|LocalNode|HandlerCall|HaproxyUpdater",
           "ConfigCallbacks|RetainedSections|AgentHandlers.problems",
@@ -293,12 +293,12 @@ class ArchitectureTest {
 
   @ArchTest
   static void onlyTheSchedulerCreatesWorkersAndTimers(JavaClasses classes) {
-    assertThat(users(classes, "(WorkerThread|ReactiveWorker)\\.<init>"))
+    assertThat(users(classes, "(WorkerThread|ReactiveWorker|Loop)\\.<init>"))
         .containsOnly("Scheduler", "FileEvents");
     assertThat(
             users(
                 classes, "(Timer|ScheduledThreadPoolExecutor)\\.<init>|Executors\\..*Scheduled.*"))
-        .containsOnly("PeerFetcher");
+        .containsOnly("SharedThreads", "PeerFetcher");
   }
 
   @ArchTest
@@ -317,9 +317,8 @@ class ArchitectureTest {
 
   @ArchTest
   static void theActivitiesNameEachSourceOfWakeUps(JavaClasses classes) throws IOException {
-    Set<String> sources =
-        users(classes, "(Trigger|Tracked|Reactions)\\.<init>|FileEvents\\.track.*");
-    sources.removeAll(Set.of("Tracked", "Reactions", "ReactiveWorker"));
+    Set<String> sources = users(classes, "(Trigger|FileEvents)\\.track.*");
+    sources.removeAll(Set.of("Tracked", "FileEvents", "ReactiveWorker"));
     Set<String> named = new HashSet<>(namesIn(Files.readString(ACTIVITIES)));
     sources.removeAll(named);
     assertThat(sources).as("sources that Activity does not name").isEmpty();
@@ -340,11 +339,8 @@ class ArchitectureTest {
     Pattern pattern = Pattern.compile(target);
     return classes.stream()
         .flatMap(type -> type.getAccessesFromSelf().stream())
-        .filter(
-            one ->
-                pattern
-                    .matcher(one.getTargetOwner().getSimpleName() + "." + one.getName())
-                    .matches());
+        .filter(one ->
+            pattern.matcher(one.getTargetOwner().getSimpleName() + "." + one.getName()).matches());
   }
 
   private static Set<String> users(JavaClasses classes, String target) {
@@ -495,9 +491,10 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_SETTINGS_MAKE_A_CONFIG_STORE =
       noClasses()
           .that()
-          .doNotBelongToAnyOf(ConfigStore.class, ConfigStoreSettings.class, LocalNode.class)
+          .doNotBelongToAnyOf(
+              LocalStore.class, ConfigStore.class, ConfigStoreSettings.class, LocalNode.class)
           .should()
-          .accessTargetWhere(targetOwner(type(ConfigStore.class)).and(target(name("<init>"))));
+          .accessTargetWhere(targetOwner(type(LocalStore.class)).and(target(name("<init>"))));
 
   /**
    * Each listed class keeps the store that it creates, and a process uses only one of these

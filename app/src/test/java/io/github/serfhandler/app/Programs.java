@@ -3,6 +3,7 @@ package io.github.serfhandler.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Locks;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -37,7 +38,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  * added to its error. Any thread may start a program.
  *
  * <p>A test fails if a daemon has missed an event, which only its safety net repaired (ADR 3). A
- * daemon whose clock jumps is exempt, because a jump causes no event.
+ * daemon whose clock jumps is exempt, because a jump causes no event. It also fails if a program
+ * has called something under a lock, or has read an input to which its task has not subscribed.
  */
 public final class Programs
     implements BeforeAllCallback,
@@ -49,6 +51,8 @@ public final class Programs
   private static final List<String> FLAGS =
       List.of(
           "-ea:" + DiskAccess.class.getName(),
+          "-ea:" + Locks.class.getName(),
+          "-ea:" + Reactions.class.getName(),
           "-XX:TieredStopAtLevel=1",
           // Most commands end before compiled code pays off.
           "-XX:CompileThresholdScaling=2",
@@ -293,10 +297,19 @@ public final class Programs
   @Override
   public void afterEach(ExtensionContext context) {
     List<String> repairs = repairs();
+    List<String> violations = violations();
     if (!forClass) {
       close();
     }
     assertThat(repairs).as("changes that only the periodic comparison found").isEmpty();
+    assertThat(violations).as("violations of the rules for threads").isEmpty();
+  }
+
+  private synchronized List<String> violations() {
+    return started.stream()
+        .flatMap(one -> one.err().lines())
+        .filter(line -> line.contains(Locks.VIOLATION) || line.contains(Reactions.UNDECLARED))
+        .toList();
   }
 
   private synchronized List<String> repairs() {

@@ -74,7 +74,10 @@ class TiersTest {
     assertThat(checks.stream().filter(check -> !called.contains(check)))
         .as("the checks in no tier; call each from ./test or from a part in %s", LONG_TIER)
         .isEmpty();
-    assertThat(called).as("the checks that a tier runs").isNotEmpty().isSubsetOf(checks);
+    assertThat(called)
+        .as("the checks that a tier runs, in their short or long form")
+        .isNotEmpty()
+        .allMatch(check -> checks.contains(check) || checks.contains(check + " all"));
   }
 
   @Test

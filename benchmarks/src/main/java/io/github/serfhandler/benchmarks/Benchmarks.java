@@ -32,11 +32,10 @@ public final class Benchmarks {
     Report report = new Report(args[0].equals("quick"), Benchmarks::print);
     Path folder = Files.createTempDirectory("serf-handler-benchmark");
     FutureTask<JsonObject> results =
-        new FutureTask<>(
-            () -> {
-              run(part, folder, report);
-              return report.json(machine);
-            });
+        new FutureTask<>(() -> {
+          run(part, folder, report);
+          return report.json(machine);
+        });
     new Thread(results, part).start();
     try {
       JsonObject json = results.get(Long.parseLong(args[2]), TimeUnit.MINUTES);

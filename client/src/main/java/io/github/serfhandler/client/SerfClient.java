@@ -358,12 +358,11 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
    */
   public EventStream stream(EventFilter filter, StreamListener<SerfEvent> listener) {
     IdleMoment idle = new IdleMoment(options, IdleMoment.COMMAND_TIMEOUT);
-    return started(
-        onClose -> {
-          EventStream stream = new EventStream(options, filter, idle, onClose);
-          stream.listen(listener);
-          return stream;
-        });
+    return started(onClose -> {
+      EventStream stream = new EventStream(options, filter, idle, onClose);
+      stream.listen(listener);
+      return stream;
+    });
   }
 
   /**

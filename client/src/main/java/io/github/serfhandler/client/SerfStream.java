@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
@@ -442,10 +443,12 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
       } finally {
         connected = false;
         wire.close();
+        List<CompletableFuture<Reply>> callers;
         synchronized (this) {
-          for (CompletableFuture<Reply> caller : waiting.values()) {
-            caller.completeExceptionally(new EOFException());
-          }
+          callers = List.copyOf(waiting.values());
+        }
+        for (CompletableFuture<Reply> caller : callers) {
+          caller.completeExceptionally(new EOFException());
         }
       }
     }
@@ -463,11 +466,12 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
           reportReadable();
         }
       } else {
+        CompletableFuture<Reply> caller;
         synchronized (this) {
-          CompletableFuture<Reply> caller = waiting.remove(reply.seq());
-          if (caller != null) {
-            caller.complete(reply);
-          }
+          caller = waiting.remove(reply.seq());
+        }
+        if (caller != null) {
+          caller.complete(reply);
         }
       }
       return reply.seq();

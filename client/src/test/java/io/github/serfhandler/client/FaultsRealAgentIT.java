@@ -60,14 +60,13 @@ class FaultsRealAgentIT {
         Payload round = Payload.ofText("round " + i);
         Awaitility.await()
             .atMost(TestClients.TIMEOUT)
-            .until(
-                () -> {
-                  client.event("e", round);
-                  return stream
-                      .poll(TestClients.SHORT_TIMEOUT)
-                      .filter(e -> e instanceof UserEvent user && user.payload().equals(round))
-                      .isPresent();
-                });
+            .until(() -> {
+              client.event("e", round);
+              return stream
+                  .poll(TestClients.SHORT_TIMEOUT)
+                  .filter(e -> e instanceof UserEvent user && user.payload().equals(round))
+                  .isPresent();
+            });
       }
     }
   }

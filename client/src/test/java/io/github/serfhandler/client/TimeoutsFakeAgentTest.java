@@ -125,17 +125,16 @@ class TimeoutsFakeAgentTest {
     agent.on("members", Exchange::hang);
     CompletableFuture<Boolean> flag = new CompletableFuture<>();
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                defaultClient.members();
-                flag.completeExceptionally(new AssertionError("members were answered"));
-              } catch (SerfInterruptedException e) {
-                flag.complete(Thread.currentThread().isInterrupted());
-              } catch (RuntimeException e) {
-                flag.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            defaultClient.members();
+            flag.completeExceptionally(new AssertionError("members were answered"));
+          } catch (SerfInterruptedException e) {
+            flag.complete(Thread.currentThread().isInterrupted());
+          } catch (RuntimeException e) {
+            flag.completeExceptionally(e);
+          }
+        });
     thread.start();
     agent.awaitRequest("members", 1);
     thread.interrupt();
@@ -213,14 +212,13 @@ class TimeoutsFakeAgentTest {
     for (int i = 0; i < 8; i++) {
       String node = "node" + i;
       callers.add(
-          Async.run(
-              () -> {
-                for (int call = 0; call < 50; call++) {
-                  assertThat(defaultClient.members()).hasSize(1);
-                  assertThat(defaultClient.coordinate(node)).isEmpty();
-                  assertThat(defaultClient.join(List.of(node, node), false)).isEqualTo(2);
-                }
-              }));
+          Async.run(() -> {
+            for (int call = 0; call < 50; call++) {
+              assertThat(defaultClient.members()).hasSize(1);
+              assertThat(defaultClient.coordinate(node)).isEmpty();
+              assertThat(defaultClient.join(List.of(node, node), false)).isEqualTo(2);
+            }
+          }));
     }
     callers.forEach(CompletableFuture::join);
     assertThat(agent.accepted()).isEqualTo(2);

@@ -256,14 +256,9 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
         losses.stream()
             .filter(
                 one -> one.retained() && !current.has(one.product(), one.service(), one.instance()))
-            .map(
-                one ->
-                    new RetainedInstance(
-                        one.product(),
-                        one.service(),
-                        one.instance(),
-                        one.at().plus(hold),
-                        one.cause()))
+            .map(one ->
+                new RetainedInstance(
+                    one.product(), one.service(), one.instance(), one.at().plus(hold), one.cause()))
             .filter(one -> one.until().isAfter(now))
             .toList());
   }

@@ -373,9 +373,8 @@ public final class MassLossGuard {
     private Instance registered(Instance instance) {
       return catalog
           .node(instance.node())
-          .flatMap(
-              node ->
-                  node.services().stream().map(node::instance).filter(instance::equals).findFirst())
+          .flatMap(node ->
+              node.services().stream().map(node::instance).filter(instance::equals).findFirst())
           .orElse(instance);
     }
 
@@ -467,11 +466,10 @@ public final class MassLossGuard {
         if (Collections.binarySearch(one.alive(), loss.instance()) < 0) {
           cause(loss.instance(), loss.cause())
               .filter(cause -> cause.isOutOfSight() || !isCrash(loss))
-              .ifPresent(
-                  cause -> {
-                    boolean isBack = loss.cause().isOutOfSight() && !cause.isOutOfSight();
-                    lost.add(loss.with(cause, isBack ? now : loss.at()));
-                  });
+              .ifPresent(cause -> {
+                boolean isBack = loss.cause().isOutOfSight() && !cause.isOutOfSight();
+                lost.add(loss.with(cause, isBack ? now : loss.at()));
+              });
         }
       }
       List<Instance> gone = difference(one.before(), one.alive());
@@ -488,10 +486,9 @@ public final class MassLossGuard {
           int count = Math.max(most, size);
           boolean isDown = Collections.binarySearch(down, instance) >= 0;
           cause(instance, null)
-              .map(
-                  cause ->
-                      new Loss(
-                          one.product(), one.service(), instance, cause, now, count, false, isDown))
+              .map(cause ->
+                  new Loss(
+                      one.product(), one.service(), instance, cause, now, count, false, isDown))
               .ifPresent(lost::add);
         }
       }

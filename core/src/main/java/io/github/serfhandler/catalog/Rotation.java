@@ -70,11 +70,10 @@ public record Rotation(
     Rotation known = of(view);
     Map<String, Service> services = new HashMap<>(known.services);
     var byService = unreachable.stream().collect(groupingBy(one -> one.source().path(), toSet()));
-    byService.forEach(
-        (name, lost) -> {
-          var retained = known.service(name).retained;
-          services.put(name, new Service(retained, lost, Set.of(), Scope.NO_PREFERENCE, false));
-        });
+    byService.forEach((name, lost) -> {
+      var retained = known.service(name).retained;
+      services.put(name, new Service(retained, lost, Set.of(), Scope.NO_PREFERENCE, false));
+    });
     return new Rotation(ZonePreference.NONE, Set.copyOf(failing), Map.copyOf(services));
   }
 

@@ -56,19 +56,16 @@ public record View(
   private static SortedMap<String, SortedMap<String, List<Instance>>> copyOf(
       SortedMap<String, SortedMap<String, List<Instance>>> products) {
     SortedMap<String, SortedMap<String, List<Instance>>> copy = new TreeMap<>();
-    products.forEach(
-        (product, services) -> {
-          SortedMap<String, List<Instance>> lists = new TreeMap<>();
-          services.forEach(
-              (service, instances) -> {
-                if (!instances.isEmpty()) {
-                  lists.put(
-                      NameRules.requireLegal("service", service), SortedInstances.of(instances));
-                }
-              });
-          copy.put(
-              NameRules.requireLegal("product", product), Collections.unmodifiableSortedMap(lists));
-        });
+    products.forEach((product, services) -> {
+      SortedMap<String, List<Instance>> lists = new TreeMap<>();
+      services.forEach((service, instances) -> {
+        if (!instances.isEmpty()) {
+          lists.put(NameRules.requireLegal("service", service), SortedInstances.of(instances));
+        }
+      });
+      copy.put(
+          NameRules.requireLegal("product", product), Collections.unmodifiableSortedMap(lists));
+    });
     return Collections.unmodifiableSortedMap(copy);
   }
 
@@ -128,9 +125,8 @@ public record View(
       return this;
     }
     SortedMap<String, SortedMap<String, List<Instance>>> all = mutableCopy(products);
-    down.forEach(
-        (product, services) ->
-            services.forEach((service, instances) -> add(all, product, service, instances)));
+    down.forEach((product, services) ->
+        services.forEach((service, instances) -> add(all, product, service, instances)));
     return new View(all, retained);
   }
 
@@ -186,9 +182,8 @@ public record View(
 
   /** Calls an action with each {@code PRODUCT/SERVICE} and its instances in rotation. */
   public void forEachService(BiConsumer<String, List<Instance>> action) {
-    products.forEach(
-        (product, services) ->
-            services.forEach((service, all) -> action.accept(product + "/" + service, all)));
+    products.forEach((product, services) ->
+        services.forEach((service, all) -> action.accept(product + "/" + service, all)));
   }
 
   /** Returns a copy whose maps can be changed. */

@@ -104,13 +104,12 @@ public record Absences(KnownNodes known) {
     boolean hasPermanent =
         !isSelfEphemeral || !names(one -> one.isAlive() && !one.isEphemeral()).isEmpty();
     int maxGroup = hasPermanent ? alive() - 1 : Math.min(1, alive() - 1);
-    return names(
-        one ->
-            one.isEphemeral()
-                && !one.isAlive()
-                && Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(one.absentSince() - before))
-                && (!one.isOutOfContact()
-                    || (countAround(one.absentSince(), permanent) == 0
-                        && countAround(one.absentSince(), all) <= maxGroup)));
+    return names(one ->
+        one.isEphemeral()
+            && !one.isAlive()
+            && Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(one.absentSince() - before))
+            && (!one.isOutOfContact()
+                || (countAround(one.absentSince(), permanent) == 0
+                    && countAround(one.absentSince(), all) <= maxGroup)));
   }
 }

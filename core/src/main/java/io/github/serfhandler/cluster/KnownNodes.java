@@ -366,17 +366,16 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
                 .anyMatch(one -> one.getValue().isAlive() && catalog.node(one.getKey()).isEmpty());
     boolean isUndecided = !isSame && others.isEmpty() && !nodes.isEmpty() && !isLoopback(here);
     if (isSame || isUndecided || !Collections.disjoint(nodes.keySet(), others)) {
-      nodes.forEach(
-          (name, known) -> {
-            if (catalog.node(name).isPresent()) {
-              next.put(name, known.updatedFrom(catalog.node(name).get(), now));
-            } else if (isNewAgent || !known.isListed) {
-              next.put(name, known.missing(known.status, now));
-            } else if (known.hasFailed()) {
-              // The node was reaped or removed permanently.
-              next.put(name, known.missing(MemberStatus.LEFT, now));
-            }
-          });
+      nodes.forEach((name, known) -> {
+        if (catalog.node(name).isPresent()) {
+          next.put(name, known.updatedFrom(catalog.node(name).get(), now));
+        } else if (isNewAgent || !known.isListed) {
+          next.put(name, known.missing(known.status, now));
+        } else if (known.hasFailed()) {
+          // The node was reaped or removed permanently.
+          next.put(name, known.missing(MemberStatus.LEFT, now));
+        }
+      });
     }
     for (Node node : catalog.nodes()) {
       if (!next.containsKey(node.name()) && !Known.of(node, now).hasLeft()) {
@@ -388,11 +387,10 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     boolean isAlone = next.values().stream().noneMatch(Known::isAlive);
     // Serf agents on loopback addresses are experiments, unless the local agent is on one too.
     next.values()
-        .removeIf(
-            known ->
-                known.address.isEmpty()
-                    || (known.isOutdated(now) && !(isAlone && known.isLost()))
-                    || (isLoopback(known.address) && !isLoopback(here)));
+        .removeIf(known ->
+            known.address.isEmpty()
+                || (known.isOutdated(now) && !(isAlone && known.isLost()))
+                || (isLoopback(known.address) && !isLoopback(here)));
     // A node that is alone may have received the address of the only member that it knows.
     if (next.values().stream().anyMatch(Known::isAbsent) && !isAlone) {
       Set<String> used = new HashSet<>();
@@ -405,9 +403,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       next.values()
           .removeIf(
               known -> known.hasLeft() && known.failedAt == 0 && used.contains(known.address));
-      next.replaceAll(
-          (name, known) ->
-              known.isAbsent() && used.contains(known.address) ? known.displaced() : known);
+      next.replaceAll((name, known) ->
+          known.isAbsent() && used.contains(known.address) ? known.displaced() : known);
     }
     KnownNodes result =
         isUndecided ? new KnownNodes(self, address, next) : new KnownNodes(agent, here, next);
@@ -622,9 +619,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * any member can claim any address.
    */
   public Map<String, InetSocketAddress> addressesToProbe(long now) {
-    return socketAddresses(
-        (name, known) ->
-            known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
+    return socketAddresses((name, known) ->
+        known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
   }
 
   /** Returns the addresses, by name, of a sample of the nodes that have been lost. */
@@ -709,12 +705,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   private Map<String, String> addresses(BiPredicate<String, Known> filter) {
     Map<String, String> addresses = new LinkedHashMap<>();
-    nodes.forEach(
-        (name, known) -> {
-          if (filter.test(name, known)) {
-            addresses.put(name, known.address);
-          }
-        });
+    nodes.forEach((name, known) -> {
+      if (filter.test(name, known)) {
+        addresses.put(name, known.address);
+      }
+    });
     return addresses;
   }
 

@@ -210,9 +210,8 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
     // Members that were asked before are included early, so that they all share one probe.
     List<String> due =
         schedules.entrySet().stream()
-            .filter(
-                one ->
-                    one.getValue().due() - now <= 0 || (one.getValue().pause() > 0 && hasRequested))
+            .filter(one ->
+                one.getValue().due() - now <= 0 || (one.getValue().pause() > 0 && hasRequested))
             .sorted(Comparator.comparingLong(one -> one.getValue().due() - now))
             .map(Map.Entry::getKey)
             .toList();
@@ -274,12 +273,12 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
 
   /** Stores findings. What a member has shown to this node in the meantime takes precedence. */
   private void remember(Map<String, Release> releases, Map<String, Long> serfOnly) {
-    memory.update(
-        known -> {
-          releases.values().removeIf(release -> release == Release.UNKNOWN);
-          releases.keySet().removeIf(name -> known.release(name).isKnown());
-          return known.withReleases(releases).withSerfOnly(serfOnly);
-        });
+    releases.values().removeIf(release -> release == Release.UNKNOWN);
+    memory.update(known -> {
+      Map<String, Release> news = new HashMap<>(releases);
+      news.keySet().removeIf(name -> known.release(name).isKnown());
+      return known.withReleases(news).withSerfOnly(serfOnly);
+    });
   }
 
   /**
@@ -315,15 +314,14 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
     findings
         .asObject()
         .members()
-        .forEach(
-            (name, value) -> {
-              if (value instanceof JsonNumber) {
-                serfOnly.put(
-                    name, scheduler.clock().millis() + Math.min(value.asLong(), MAX_VALID_MILLIS));
-              } else {
-                releases.put(name, Release.of(value.asText()));
-              }
-            });
+        .forEach((name, value) -> {
+          if (value instanceof JsonNumber) {
+            serfOnly.put(
+                name, scheduler.clock().millis() + Math.min(value.asLong(), MAX_VALID_MILLIS));
+          } else {
+            releases.put(name, Release.of(value.asText()));
+          }
+        });
     remember(releases, serfOnly);
   }
 

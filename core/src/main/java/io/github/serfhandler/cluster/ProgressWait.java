@@ -65,7 +65,7 @@ public final class ProgressWait {
    * Starts a wait.
    *
    * @param limit the maximum total time; empty to wait as long as nodes make progress
-   * @param display receives lines that say what the command is waiting for
+   * @param display receives lines that say what the command is waiting for; must be thread-safe
    */
   public ProgressWait(Optional<Duration> limit, Consumer<String> display) {
     this(limit, display, new Time() {});
@@ -116,7 +116,7 @@ public final class ProgressWait {
   }
 
   /** Shows what the command is waiting for. */
-  public synchronized void show(String line) {
+  public void show(String line) {
     display.accept(line);
   }
 

@@ -80,6 +80,7 @@ public record Authorship(String by, String message, long sourceTime) {
 
   /** Returns the end of a sentence about a change, such as {@code " by alice@web1: new limits"}. */
   public String describe() {
-    return (by.isEmpty() ? "" : " by " + by) + (message.isEmpty() ? "" : ": " + message);
+    String author = ChangeSetId.author(this);
+    return (author.isEmpty() ? "" : " by " + author) + (message.isEmpty() ? "" : ": " + message);
   }
 }

@@ -7,7 +7,9 @@ import io.github.serfhandler.config.TombstoneArchive.Deletion;
 import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.FileTransaction;
 import io.github.serfhandler.files.LeftoverFiles;
+import io.github.serfhandler.files.StagedFile;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteBatch;
@@ -28,12 +30,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The on-disk layout of the configuration store. Each key has these files below the configuration
@@ -57,11 +59,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>A key that was deleted long ago has only a line in the {@link TombstoneArchive}.
  *
  * <p>Each method that writes is one atomic step, and tests kill the process between any two steps.
- * Files are written by the thread that holds the {@link ConfigLock}, or by several threads on its
- * behalf.
+ * Files are written by the thread that holds the {@link ConfigLock}.
  */
 class ConfigFiles {
-  private static final int THREADS = 4;
   private static final int COMPARED_FILES = 20;
   private static final String FILE = ".json";
   private static final String RECORD = ".record";
@@ -86,6 +86,9 @@ class ConfigFiles {
 
   private final Path maxKeys;
 
+  /** Collects the changes of history, staging and value files; null if they are made at once. */
+  private @Nullable FileTransaction transaction;
+
   /**
    * Creates an accessor for the files in a configuration directory.
    *
@@ -101,6 +104,26 @@ class ConfigFiles {
     this.archive =
         new TombstoneArchive(store, confDir.resolve(StateFile.FOLDER).resolve("deleted-keys"));
     this.maxKeys = confDir.resolve(StateFile.FOLDER).resolve("max-keys");
+  }
+
+  FileStore store() {
+    return store;
+  }
+
+  FileTransaction transaction() {
+    return new FileTransaction(store, confDir);
+  }
+
+  /** Returns an accessor that leaves the changes of a key's files to a transaction. */
+  ConfigFiles within(FileTransaction open) {
+    ConfigFiles deferred = new ConfigFiles(confDir, store, mode);
+    deferred.transaction = open;
+    return deferred;
+  }
+
+  /** See {@link FileTransaction#complete}. */
+  Map<Path, StoreException> completeTransaction() {
+    return FileTransaction.complete(store, confDir);
   }
 
   void mode(OptionalInt ofNewFiles) {
@@ -162,6 +185,11 @@ class ConfigFiles {
   /** Checks a key's files before they are written, like {@link #checkProduct}. */
   void check(Key key) {
     checkProduct(key.product());
+    checkFiles(key);
+  }
+
+  /** Like {@link #check}, for a key whose product has been checked. */
+  void checkFiles(Key key) {
     rejectLink(file(key));
     rejectLink(edited(key));
   }
@@ -238,6 +266,14 @@ class ConfigFiles {
     return "";
   }
 
+  /** Returns the key of a history, staging or value file; empty for another file. */
+  static Optional<Key> keyAt(Path file) {
+    int last = file.getNameCount() - 1;
+    return Optional.of(keyOf(file.getName(last).toString()))
+        .filter(name -> !name.isEmpty())
+        .map(name -> new Key(file.getName(last - 1).toString(), name));
+  }
+
   int countRecords() {
     int count = 0;
     for (String product : names(records, "")) {
@@ -301,10 +337,9 @@ class ConfigFiles {
    */
   Optional<StagingFile> readStaged(Key key, Optional<KeyHistoryFile> record) {
     return StagingFile.read(store, stagingFile(key))
-        .filter(
-            file ->
-                record.isEmpty()
-                    || record.get().newest().version().number() < file.staged().version().number());
+        .filter(file ->
+            record.isEmpty()
+                || record.get().newest().version().number() < file.staged().version().number());
   }
 
   /** Returns the keys that have a staged or rolled-back version. */
@@ -339,11 +374,11 @@ class ConfigFiles {
   }
 
   void writeStaged(Key key, StagingFile file) {
-    batch.writePrivate(stagingFile(key), ByteBuffer.wrap(file.bytes()));
+    write(stagingFile(key), file.bytes(), FileAccess.AS_IT_IS, /* isSecret= */ true, "");
   }
 
   void removeStaged(Key key) {
-    boolean unused = batch.remove(stagingFile(key));
+    remove(stagingFile(key));
   }
 
   /** Records that a message from the publisher of a staged version has just arrived. */
@@ -415,11 +450,6 @@ class ConfigFiles {
     return VisibleFile.read(store, file(key), key);
   }
 
-  /** Returns how many threads may write at once. */
-  int threads() {
-    return THREADS;
-  }
-
   /** Throws if a key's value file cannot be written, for example because it is a directory. */
   void prepareFile(Key key) {
     store.prepare(file(key));
@@ -477,7 +507,7 @@ class ConfigFiles {
   }
 
   void writeRecord(Key key, KeyHistoryFile record) {
-    batch.writePrivate(record(key), ByteBuffer.wrap(record.bytes()));
+    write(record(key), record.bytes(), FileAccess.AS_IT_IS, /* isSecret= */ true, "");
   }
 
   /**
@@ -498,7 +528,19 @@ class ConfigFiles {
             ? FileAccess.AS_IT_IS
             : FileAccess.mode(
                 set.orElseGet(() -> usualModes.computeIfAbsent(key.product(), this::usualMode)));
-    batch.write(file(key), ByteBuffer.wrap(bytes), wanted, access);
+    write(file(key), bytes, wanted, /* isSecret= */ false, access);
+  }
+
+  private void write(Path file, byte[] bytes, FileAccess access, boolean isSecret, String earlier) {
+    ByteBuffer content = ByteBuffer.wrap(bytes);
+    if (transaction != null) {
+      transaction.write(
+          file, content, new StagedFile.Options(access, isSecret, false, false, earlier, false));
+    } else if (isSecret) {
+      batch.writePrivate(file, content);
+    } else {
+      batch.write(file, content, access, earlier);
+    }
   }
 
   /**
@@ -537,7 +579,7 @@ class ConfigFiles {
   }
 
   void removeFile(Key key) {
-    boolean unused = batch.remove(file(key));
+    remove(file(key));
   }
 
   void removeRecord(Key key) {
@@ -568,8 +610,12 @@ class ConfigFiles {
     return VisibleFile.read(store, copy, key);
   }
 
-  void remove(Path copy) {
-    boolean unused = batch.remove(copy);
+  void remove(Path file) {
+    if (transaction != null) {
+      transaction.remove(file);
+    } else {
+      boolean unused = batch.remove(file);
+    }
   }
 
   /** Removes the temporary files of a product. The lock ensures that none of them is in use. */
@@ -605,8 +651,8 @@ class ConfigFiles {
     usualModes.clear();
   }
 
-  /** Throws if {@link #sync} could not make the history file of a key durable. */
-  void requireSynced(Key key) {
-    store.requireSynced(Objects.requireNonNull(record(key).getParent()));
+  /** Throws if {@link #sync} could not make the history files of a product durable. */
+  void requireSynced(String product) {
+    store.requireSynced(records.resolve(product));
   }
 }

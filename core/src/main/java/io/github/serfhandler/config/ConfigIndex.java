@@ -32,11 +32,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory index of the keys in a {@link ConfigStore}, without their contents. It needs about
+ * An in-memory index of the keys in a {@link LocalStore}, without their contents. It needs about
  * 800 bytes per key. Thread-safe; other threads can read while one thread refreshes.
  *
  * <p>A scan reads only files whose inode, size or timestamp has changed. Like {@link
- * ConfigStore#states}, it completes updates that a crash interrupted.
+ * LocalStore#states}, it completes updates that a crash interrupted.
  *
  * <p>Several components of a process {@link #share} one index. Each refreshes the products that it
  * needs and receives all changes since its own last refresh, whichever component found them.
@@ -50,6 +50,9 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** If an unchanged directory has more files than this, each refresh checks only some of them. */
   private static final int LARGE = 2000;
+
+  /** Up to this many keys, a scan is cheaper than waiting for the file events of a change. */
+  private static final int SMALL = 200;
 
   private static final int FILES_PER_ROUND = 1000;
 
@@ -74,7 +77,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Creates an empty index; {@link #refresh(Collection)} fills it. */
   public ConfigIndex(ConfigStore store, Clock clock) {
-    this(new Data(store, clock), new Object(), new Object());
+    this(new Data(store.store, clock), new Object(), new Object());
     store.limit().limitToHeap();
   }
 
@@ -87,7 +90,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Returns the underlying store, from which contents can be read. */
   public ConfigStore store() {
-    return data.store;
+    return data.store.facade();
   }
 
   /** Returns a handle on this index for another component of the process, which must close it. */
@@ -175,7 +178,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** The state that all components share. */
   private static final class Data {
-    final ConfigStore store;
+    final LocalStore store;
     final Clock clock;
     final List<ConfigIndex> handles = new CopyOnWriteArrayList<>();
     final Map<String, Product> products = new ConcurrentHashMap<>();
@@ -186,20 +189,19 @@ public final class ConfigIndex implements AutoCloseable {
     @Nullable WorkerThread watcher;
     volatile Set<String> stored = Set.of();
 
-    Data(ConfigStore store, Clock clock) {
+    Data(LocalStore store, Clock clock) {
       this.store = store;
       this.clock = clock;
     }
 
     /** Drops the products that no component needs. */
     void forgetUnwanted() {
-      products.forEach(
-          (product, known) -> {
-            if (handles.stream().noneMatch(u -> u.wants(product))) {
-              products.remove(product);
-              known.events.forEach(FileEvents.Changes::close);
-            }
-          });
+      products.forEach((product, known) -> {
+        if (handles.stream().noneMatch(u -> u.wants(product))) {
+          products.remove(product);
+          known.events.forEach(FileEvents.Changes::close);
+        }
+      });
     }
   }
 
@@ -233,15 +235,14 @@ public final class ConfigIndex implements AutoCloseable {
     /** Whether a write is known whose event may not have arrived yet. */
     boolean isInvalid;
 
-    /** {@link ValueReaders#changeSets} at the last refresh; -1 before the first. */
-    long changeSets = -1;
+    /** {@link ChangeSetBarrier#state} at the last update; null before the first. */
+    @Nullable FileFingerprint lastSet;
 
     Product(List<Path> folders) {
       events =
           folders.stream()
-              .map(
-                  folder ->
-                      new FileEvents.Changes(folder, name -> !ConfigFiles.keyOf(name).isEmpty()))
+              .map(folder ->
+                  new FileEvents.Changes(folder, name -> !ConfigFiles.keyOf(name).isEmpty()))
               .toList();
     }
 
@@ -256,9 +257,8 @@ public final class ConfigIndex implements AutoCloseable {
       }
       if (!isComplete) {
         // A scan skips most settled files of a large product.
-        names.forEach(
-            name ->
-                readings.computeIfPresent(name, (same, last) -> new Reading(null, last.content())));
+        names.forEach(name ->
+            readings.computeIfPresent(name, (same, last) -> new Reading(null, last.content())));
       }
       return isComplete ? names : null;
     }
@@ -295,9 +295,8 @@ public final class ConfigIndex implements AutoCloseable {
       for (String product : before) {
         Product known = data.products.get(product);
         if (!wants(product) && known != null) {
-          known.keys.forEach(
-              (name, state) ->
-                  add(new Change(new Key(product, name), Optional.of(state), Optional.empty())));
+          known.keys.forEach((name, state) ->
+              add(new Change(new Key(product, name), Optional.of(state), Optional.empty())));
         }
       }
       data.forgetUnwanted();
@@ -308,9 +307,8 @@ public final class ConfigIndex implements AutoCloseable {
                 product, unused -> new Product(data.store.files().directories(product)));
         if (!before.contains(product)) {
           data.watched.fire();
-          known.keys.forEach(
-              (name, state) ->
-                  add(new Change(new Key(product, name), Optional.empty(), Optional.of(state))));
+          known.keys.forEach((name, state) ->
+              add(new Change(new Key(product, name), Optional.empty(), Optional.of(state))));
         }
         refresh(product, known);
         if (!known.problem.isEmpty()) {
@@ -327,16 +325,28 @@ public final class ConfigIndex implements AutoCloseable {
   }
 
   private void refresh(String product, Product known) throws InterruptedException {
-    // Only some keys of a change set may have been read so far.
-    long changeSets = data.store.readers().changeSets();
-    if (signal == null || changeSets != known.changeSets) {
+    if (signal == null || known.lastSet == null) {
       update(product, known, null);
-    } else if (known.isInvalid) {
-      boolean hasEvents = known.readings.size() > LARGE && known.events.get(0).flush();
-      update(product, known, hasEvents ? known.takeChanged() : null);
+    } else if (known.isInvalid || !data.store.barrier().state().equals(known.lastSet)) {
+      update(product, known, known.isInvalid ? changedKeys(known) : Set.of());
     }
-    known.changeSets = changeSets;
     known.isInvalid = false;
+  }
+
+  /** Reads the change sets that have been stored, without waiting for their file events. */
+  void includeSets(String product) throws InterruptedException {
+    synchronized (lock) {
+      Product known = data.products.get(product);
+      if (known != null && known.lastSet != null) {
+        update(product, known, Set.of());
+      }
+    }
+  }
+
+  /** Returns all keys that may have changed so far; null if the directories must be scanned. */
+  private static @Nullable Set<String> changedKeys(Product known) throws InterruptedException {
+    boolean hasEvents = known.readings.size() > SMALL && known.events.get(0).flush();
+    return hasEvents ? known.takeChanged() : null;
   }
 
   /** Checks some keys of a product, or scans its directories if {@code names} is null. */
@@ -347,11 +357,15 @@ public final class ConfigIndex implements AutoCloseable {
     try {
       data.store.files().checkProduct(product);
       if (names == null) {
-        scan(product, known, changes);
-      } else {
-        for (String name : names) {
-          check(known, new Key(product, name), /* recordsChanged= */ true, changes);
-        }
+        known.lastSet = data.store.barrier().await();
+      }
+      check(product, known, names, changes);
+      // The index must not be left with a part of a change set.
+      for (FileFingerprint set = data.store.barrier().await();
+          !set.equals(known.lastSet);
+          set = data.store.barrier().await()) {
+        check(product, known, changedKeys(known), changes);
+        known.lastSet = set;
       }
       known.problem = "";
     } catch (RejectedException | StoreException e) {
@@ -362,6 +376,18 @@ public final class ConfigIndex implements AutoCloseable {
     if (!known.problem.equals(before)) {
       data.watched.fire();
       data.handles.forEach(this::wake);
+    }
+  }
+
+  private void check(
+      String product, Product known, @Nullable Set<String> names, List<Change> changes)
+      throws InterruptedException {
+    if (names == null) {
+      scan(product, known, changes);
+      return;
+    }
+    for (String name : names) {
+      check(known, new Key(product, name), /* recordsChanged= */ true, changes);
     }
   }
 
@@ -508,6 +534,9 @@ public final class ConfigIndex implements AutoCloseable {
       List<Change> changes = new ArrayList<>();
       read(known, key, fingerprints(data.store.files().of(key)), changes);
       changes.forEach(this::publish);
+      if (!data.store.barrier().state().equals(known.lastSet)) {
+        update(key.product(), known, Set.of());
+      }
       return Optional.ofNullable(unseen.remove(key));
     }
   }

@@ -2,6 +2,8 @@ package io.github.serfhandler.config;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.files.Directories;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.FileTransaction;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.FileLock;
@@ -29,22 +31,39 @@ final class ConfigLock implements AutoCloseable {
    */
   private static final ReentrantLock PROCESS = new ReentrantLock(true);
 
+  private final Path confDir;
+  private final FileStore store;
   private final Path file;
   private final Duration timeout;
   private @Nullable FileLock held;
 
-  ConfigLock(Path confDir, Duration timeout) {
+  ConfigLock(Path confDir, FileStore store, Duration timeout) {
+    this.confDir = confDir;
+    this.store = store;
     this.file = confDir.resolve(StateFile.FOLDER).resolve("config.lock");
     this.timeout = timeout;
   }
 
   /**
-   * Waits for the lock, and returns this object.
+   * Waits for the lock, completes a change set that a crash has interrupted, and returns this
+   * object.
    *
    * @throws StoreException after the timeout, or if the file cannot be locked
    */
   @CanIgnoreReturnValue
   ConfigLock acquire() throws InterruptedException {
+    lock();
+    try {
+      // KeyRecovery reports a value file that cannot be replaced.
+      var unused = FileTransaction.complete(store, confDir);
+      return this;
+    } catch (RuntimeException | Error e) {
+      close();
+      throw e;
+    }
+  }
+
+  private void lock() throws InterruptedException {
     long start = System.nanoTime();
     if (!PROCESS.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
       throw timeout("this process");
@@ -60,7 +79,6 @@ final class ConfigLock implements AutoCloseable {
         throw timeout("another process");
       }
       held = lock.get();
-      return this;
     } catch (IOException e) {
       throw new StoreException("cannot lock", file, e);
     } finally {

@@ -119,15 +119,14 @@ public final class ConfigRenderer implements Renderer {
 
   @Override
   public void render(Snapshot snapshot, Utf8Buffer out) {
-    config.begin();
+    config.readWhole(config::begin); // Completes a change set that a crash has interrupted.
     JsonObject content =
         config
             .read(product, key)
-            .orElseThrow(
-                () ->
-                    new MissingInputException(
-                        "cannot write %s: this node does not have the configuration %s; publish it, or check the name"
-                            .formatted(file, name())));
+            .orElseThrow(() ->
+                new MissingInputException(
+                    "cannot write %s: this node does not have the configuration %s; publish it, or check the name"
+                        .formatted(file, name())));
     switch (format) {
       case JSON -> {
         out.raw(content.indented(MAX_BYTES - 1).toByteArray()).ascii('\n');

@@ -40,12 +40,11 @@ public record EarlierSignatures(List<Numbered> signatures) {
   public static boolean isNewSigner(Entry entry, Update same, UnaryOperator<Update> signer) {
     try {
       return all(entry)
-              .noneMatch(
-                  one ->
-                      signer
-                          .apply(same.withNumber(one.number))
-                          .signature()
-                          .equals(Optional.of(one.signature)))
+              .noneMatch(one ->
+                  signer
+                      .apply(same.withNumber(one.number))
+                      .signature()
+                      .equals(Optional.of(one.signature)))
           && signer.apply(same).signature().isPresent();
     } catch (RejectedException e) {
       return false;

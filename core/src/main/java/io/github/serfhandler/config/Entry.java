@@ -1,5 +1,7 @@
 package io.github.serfhandler.config;
 
+import io.github.serfhandler.config.ChangeSetId.Membership;
+import io.github.serfhandler.json.JsonObject;
 import java.util.Optional;
 
 /**
@@ -54,6 +56,10 @@ public record Entry(
         && (signature.isPresent() || order.equals(update.order()));
   }
 
+  Update with(Key key, Optional<JsonObject> content) {
+    return new Update(key, version, content, signature, authorship);
+  }
+
   /** Returns whether the version was found in a value file without a history. */
   public boolean isFromFile() {
     return origin.equals(FILE);
@@ -61,6 +67,8 @@ public record Entry(
 
   /** Returns whether the version comes from a configuration source. */
   public boolean isFromStore() {
-    return origin.startsWith(STORE) || authorship.sourceTime() > 0;
+    return origin.startsWith(STORE)
+        || authorship.sourceTime() > 0
+        || ChangeSetId.membership(authorship).filter(Membership::isFromSource).isPresent();
   }
 }

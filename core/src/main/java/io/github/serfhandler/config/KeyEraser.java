@@ -19,12 +19,12 @@ import java.util.Optional;
  * would also match future copies, {@code KEY.purged} records that the copies have been erased.
  */
 final class KeyEraser {
-  private final ConfigStore store;
+  private final LocalStore store;
   private final ConfigFiles files;
   private final Key key;
   private final long number;
 
-  KeyEraser(ConfigStore store, PurgeMarker marker) {
+  KeyEraser(LocalStore store, PurgeMarker marker) {
     this.store = store;
     this.files = store.files();
     this.key = marker.key();

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /**
  * Enforces the limit on the number of keys on this node, including deleted keys. As the limit
  * approaches, the user is warned and the oldest tombstones are archived. {@link #add} and {@link
- * #recount} need the lock of {@link ConfigStore}.
+ * #recount} need the lock of {@link LocalStore}.
  */
 public final class KeyLimit {
   /** The limit for a process that keeps no per-key state in memory. */
@@ -88,14 +88,13 @@ public final class KeyLimit {
   /**
    * Counts a new key.
    *
-   * @param transaction committed before the history files on disk are counted
+   * @param unwritten the number of new keys whose history files are about to be written
    * @throws RejectedException if there are too many keys. Other processes also create history
    *     files, so the limit is approximate
    */
-  void add(Key key, UpdateTransaction transaction) {
+  void add(Key key, int unwritten) {
     if (keys < 0 || keys >= Math.min(keysAtCheck, max)) {
-      transaction.commit();
-      makeRoom();
+      makeRoom(unwritten);
     }
     if (keys >= max) {
       throw new RejectedException(
@@ -109,8 +108,8 @@ public final class KeyLimit {
    * Counts the history files and archives the oldest tombstones if there are too many. If most keys
    * are live, archiving will not help for long, so the user is warned.
    */
-  private void makeRoom() {
-    keys = files.countRecords();
+  private void makeRoom(int unwritten) {
+    keys = files.countRecords() + unwritten;
     keysAtCheck = Math.max(warningThreshold(max), keys + max / 20);
     if (keys < warningThreshold(max)) {
       return;

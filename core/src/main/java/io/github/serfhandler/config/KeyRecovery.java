@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.KeyHistoryFile.BrokenException;
@@ -93,7 +94,7 @@ final class KeyRecovery {
     }
   }
 
-  private Optional<Entry> newestEntry(Key key) {
+  Optional<Entry> newestEntry(Key key) {
     try {
       return files.readRecord(key).map(KeyHistoryFile::newest);
     } catch (BrokenException | StoreException e) {
@@ -195,19 +196,25 @@ final class KeyRecovery {
    * false if the content cannot be read.
    */
   boolean writeFile(Key key, StoredKey stored) {
+    boolean isWritten = writeFile(key, stored, files);
+    files.sync();
+    return isWritten;
+  }
+
+  /** Like {@link #writeFile(Key, StoredKey)}, but leaves the sync to the caller. */
+  @CanIgnoreReturnValue
+  boolean writeFile(Key key, StoredKey stored, ConfigFiles to) {
     Version version = stored.shown();
     try {
       if (version == null) {
-        files.removeFile(key);
+        to.removeFile(key);
       } else {
         Optional<JsonObject> content =
             stored.isStaged()
                 ? stored.staging().orElseThrow().content()
                 : content(stored.record(), version);
-        files.writeFile(
-            key, Update.of(key, version.number(), content).fileBytes(), stored.access());
+        to.writeFile(key, Update.of(key, version.number(), content).fileBytes(), stored.access());
       }
-      files.sync();
       return true;
     } catch (BrokenException | RejectedException e) {
       setAside(key, e);

@@ -24,17 +24,23 @@ public record NextVersion(long taken, long staged) {
   public static final NextVersion FIRST = new NextVersion(-1, -1);
 
   /** Returns the choice that follows from this node's files. */
-  public static NextVersion of(ConfigStore store, Key key) throws InterruptedException {
+  public static NextVersion of(LocalStore store, Key key) throws InterruptedException {
+    return of(store, key, store.newest(key));
+  }
+
+  /** Like {@link #of(LocalStore, Key)}, for a caller that has read the newest version. */
+  public static NextVersion of(LocalStore store, Key key, Optional<Version> newest)
+      throws InterruptedException {
     NextVersion next =
         FIRST
-            .above(store.newest(key).map(Version::number).orElse(-1L))
+            .above(newest.map(Version::number).orElse(-1L))
             .above(RollbackMarker.last(store, key))
             .above(PurgeMarker.last(store, key));
     return store.staged(key).map(one -> next.withStaged(one.version().number())).orElse(next);
   }
 
   /** Returns the choice that follows from this node's files and from the messages it has seen. */
-  public static NextVersion of(Replica replica, Key key) throws InterruptedException {
+  public static NextVersion of(LocalReplica replica, Key key) throws InterruptedException {
     NextVersion next = of(replica.store(), key);
     long missing = replica.missingNumber(key);
     if (next.isPlausible(missing)) {

@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.config.metadata.SharedMetadata;
@@ -59,6 +60,29 @@ public final class PublishedConfig {
     used.clear();
     listed.clear();
     products = null;
+  }
+
+  /**
+   * Runs a rendering pass, and repeats it until it has seen all keys of each change set or none.
+   */
+  public void readWhole(Runnable pass) {
+    try {
+      readWhole(pass, 0);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new RenderException("interrupted while a change set was being stored");
+    }
+  }
+
+  @CanIgnoreReturnValue
+  private boolean readWhole(Runnable pass, int next) throws InterruptedException {
+    if (next == directories.size()) {
+      pass.run();
+      return true;
+    }
+    ConfigFiles files = directories.get(next);
+    return new ChangeSetBarrier(files.confDir(), files.store())
+        .read(() -> readWhole(pass, next + 1));
   }
 
   /**

@@ -66,7 +66,7 @@ public record PurgeMarker(Key key, long number) {
   }
 
   /** Returns the number up to which a key was purged; -1 if it never was. */
-  public static long last(ConfigStore store, Key key) {
+  public static long last(LocalStore store, Key key) {
     return read(store.files(), keyFor(key)).map(PurgeMarker::number).orElse(-1L);
   }
 

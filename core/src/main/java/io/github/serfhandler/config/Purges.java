@@ -25,8 +25,8 @@ public final class Purges {
   /** The response of a node that has erased the values. Earlier releases respond {@code ok}. */
   public static final String ERASED = "erased";
 
-  private final Replica replica;
-  private final ConfigStore store;
+  private final LocalReplica replica;
+  private final LocalStore store;
 
   /** Temporary files that are older belong to an earlier process. */
   private final Instant started = Instant.now();
@@ -34,10 +34,10 @@ public final class Purges {
   /** The reason of each failure, by key. */
   private final Map<Key, String> failures = new ConcurrentHashMap<>();
 
-  private final Trigger newFailures = new Trigger();
+  final Trigger newFailures = new Trigger();
   private volatile Runnable onFailure = () -> {};
 
-  Purges(Replica replica, ConfigStore store) {
+  Purges(LocalReplica replica, LocalStore store) {
     this.replica = replica;
     this.store = store;
   }
@@ -170,7 +170,6 @@ public final class Purges {
 
   /** Returns a problem while values cannot be erased. Does not block. */
   public List<Problem> problems() {
-    newFailures.track();
     Map<Key, String> all = new TreeMap<>(failures);
     if (all.isEmpty()) {
       return List.of();

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The newer versions that a {@link Replica} has rejected or failed to obtain. Thread-safe. */
+/** The newer versions that a {@link LocalReplica} has rejected or failed to obtain. Thread-safe. */
 final class Rejections {
   private static final int MAX_REJECTED = 1000;
 
@@ -24,7 +24,11 @@ final class Rejections {
    */
   private volatile Map.@Nullable Entry<Key, Rejection> distrusted;
 
-  private final Trigger newRejections = new Trigger();
+  /** Why this node lacks a part of a change set, for the most recent such sets. */
+  @GuardedBy("this")
+  private final Map<ChangeSetId, Rejection> ofSets = new LinkedHashMap<>();
+
+  final Trigger newRejections = new Trigger();
 
   void remember(Key key, Rejection rejection) {
     synchronized (this) {
@@ -36,6 +40,22 @@ final class Rejections {
       }
     }
     newRejections.fire();
+  }
+
+  /** Records that an update has failed, if it belongs to a change set. */
+  synchronized void leftOut(KeyChange update, UpdateResult error) {
+    String reason =
+        "%s %s: %s".formatted(update.key().name(), update.version(), error.notice().orElse(""));
+    boolean isFinal = error.result() == UpdateResult.Result.REJECTED;
+    ChangeSetId.of(update.authorship())
+        .ifPresent(set -> ofSets.put(set, new Rejection(1, reason, isFinal)));
+    if (ofSets.size() > MAX_REJECTED) {
+      ofSets.remove(ofSets.keySet().iterator().next());
+    }
+  }
+
+  synchronized @Nullable Rejection of(ChangeSetId set) {
+    return ofSets.get(set);
   }
 
   void distrust(Key key, Rejection rejection) {
@@ -68,10 +88,5 @@ final class Rejections {
 
   Map.@Nullable Entry<Key, Rejection> distrusted() {
     return distrusted;
-  }
-
-  /** Runs the current task again after the next rejection. */
-  void track() {
-    newRejections.track();
   }
 }

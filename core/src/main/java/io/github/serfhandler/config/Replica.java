@@ -1,35 +1,22 @@
 package io.github.serfhandler.config;
 
-import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.ConfigStatus.ProductStatus;
-import io.github.serfhandler.config.legacy.LegacyStatusFormat;
-import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.json.JsonObject;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * This node's replica of the cluster's configuration. It verifies and stores updates, notifies
- * listeners and reports its status. Thread-safe. A validator may run an external program, so
- * applying an update can take as long as that program.
+ * This node's replica of the cluster's configuration, for handlers. It verifies and stores updates,
+ * notifies listeners and reports its status. Thread-safe.
+ *
+ * <p>This is a frozen facade. {@link LocalReplica} implements and documents its methods.
  */
 public final class Replica {
-  private static final String CANNOT_FETCH =
-      "the value is too large for gossip, and this process cannot fetch it from peers; run serf-handler agent with peer.secret_file and config.sync on";
-
   /**
    * Receives the events of a replica. Methods are called on the thread that caused the event,
    * possibly concurrently. They must not throw, and in the daemon they must not block.
@@ -165,20 +152,6 @@ public final class Replica {
     }
   }
 
-  private final ConfigStore store;
-  private final Trust trust;
-  private final Purges purges;
-  private final Rejections rejected = new Rejections();
-  private final UpdateValidator validator;
-  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
-  private final Set<String> kept = ConcurrentHashMap.newKeySet();
-  private volatile Set<String> shared = Set.of();
-  private volatile boolean knowsProducts;
-  private volatile @Nullable ConfigIndex index;
-  private volatile Collection<Announcement> fetches = List.of();
-  private volatile Effects effects = (key, timeout) -> "";
-  private volatile Rollouts rollouts = (payload, self) -> new byte[0];
-
   /**
    * A newer version that this node has rejected or failed to obtain.
    *
@@ -191,306 +164,135 @@ public final class Replica {
     }
   }
 
+  final LocalReplica replica;
+
   /** Creates a replica without listeners. */
   public Replica(ConfigStore store, Trust trust, UpdateValidator validator) {
-    this.store = store;
-    this.trust = trust;
-    this.validator = validator;
-    this.purges = new Purges(this, store);
+    this(new LocalReplica(store.store, trust, validator));
   }
 
-  /** Returns the component that erases earlier values. */
+  Replica(LocalReplica replica) {
+    this.replica = replica;
+  }
+
   public Purges purges() {
-    return purges;
+    return replica.purges();
   }
 
-  /** Sets the component that tracks the effects of changes. */
   public void effects(Effects known) {
-    effects = known;
+    replica.effects(known);
   }
 
-  /**
-   * Sets the handler for rolling update messages. Without one, this node does not take part in
-   * rolling updates.
-   */
   public void rollouts(Rollouts member) {
-    rollouts = member;
+    replica.rollouts(member);
   }
 
-  /** Returns the response to a rolling update message; see {@link Rollouts#answer}. */
   public byte[] answerBatch(byte[] payload, String self) throws InterruptedException {
-    return rollouts.answer(payload, self);
+    return replica.answerBatch(payload, self);
   }
 
-  /** Returns the rolling updates in progress; see {@link Rollouts#progress}. */
   public List<RolloutProgress> progress() {
-    return rollouts.progress();
+    return replica.progress();
   }
 
-  /**
-   * Returns which effects of the last change of a key are incomplete; see {@link Effects#await}.
-   */
   public String pending(Key key, Duration timeout) throws InterruptedException {
-    return effects.await(key, timeout);
+    return replica.pending(key, timeout);
   }
 
-  List<Path> generatedFiles() {
-    return effects.files();
-  }
-
-  /** Returns the underlying store. */
   public ConfigStore store() {
-    return store;
+    return replica.store().facade();
   }
 
-  /** Returns the policy that decides whose updates this node accepts. */
   public Trust trust() {
-    return trust;
+    return replica.trust();
   }
 
-  /** Returns whether this node rejects updates without a signature. */
   public boolean requiresSignature() {
-    return trust.requiresSignature();
+    return replica.requiresSignature();
   }
 
-  /** Adds a listener. */
   public void addListener(Listener listener) {
-    listeners.add(listener);
+    replica.addListener(listener);
   }
 
-  /**
-   * Reports the status of products from an index that is refreshed regularly, instead of from the
-   * files. The status of a key always comes from its files, because publishers derive the next
-   * version from it.
-   */
   public void useIndex(ConfigIndex refreshed) {
-    index = refreshed;
+    replica.useIndex(refreshed);
   }
 
-  /** Reports the versions in a live, thread-safe collection as being fetched. */
   public void useFetches(Collection<Announcement> inProgress) {
-    fetches = inProgress;
+    replica.useFetches(inProgress);
   }
 
-  /** Makes this node store a product even if it does not subscribe to it. */
   public void keep(String product) {
-    if (kept.add(product)) {
-      for (Listener listener : listeners) {
-        listener.productAdded();
-      }
-    }
+    replica.keep(product);
   }
 
-  /** Sets the products that this node compares with other nodes and accepts updates for. */
   public void share(Set<String> products) {
-    shared = Set.copyOf(products);
-    knowsProducts = true;
+    replica.share(products);
   }
 
-  /** Returns whether {@link #share} has been called, which follows each start and reload. */
   public boolean knowsProducts() {
-    return knowsProducts;
+    return replica.knowsProducts();
   }
 
-  /** Returns the products of {@link #share}, which are also those that peers may fetch. */
   public Set<String> shared() {
-    return shared;
+    return replica.shared();
   }
 
-  /**
-   * Returns whether this node accepts updates for a product even if it does not subscribe to it.
-   */
   public boolean keeps(String product) {
-    return kept.contains(product) || shared.contains(product);
+    return replica.keeps(product);
   }
 
-  /** Returns the given products plus those added with {@link #keep}. */
   public Set<String> withKept(Set<String> products) {
-    if (kept.isEmpty()) {
-      return products;
-    }
-    Set<String> all = new HashSet<>(products);
-    all.addAll(kept);
-    return Set.copyOf(all);
+    return replica.withKept(products);
   }
 
-  /**
-   * Applies an update if it is newer than the stored version.
-   *
-   * @param origin how the update arrived, for the history, such as {@code event}
-   * @throws RejectedException if the update is not trusted, or the validator or the store rejects
-   *     it
-   * @throws StoreException if a file cannot be written
-   */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
-    return apply(update, check(update, origin, false), Version.MAX_NUMBER);
+    return replica.apply(update, origin);
   }
 
-  /** Applies an update unless its version number is taken, and returns whether it did. */
   public boolean applyFirst(Update update, String origin) throws InterruptedException {
-    return applyAfter(update.version().number() - 1, update, origin);
+    return replica.applyFirst(update, origin);
   }
 
-  /** Applies an update unless a number above {@code base} is stored, and returns whether it did. */
   public boolean applyAfter(long base, Update update, String origin) throws InterruptedException {
-    return apply(update, check(update, origin, false), base).changed();
+    return replica.applyAfter(base, update, origin);
   }
 
-  /**
-   * Applies an update that arrived over the network, like {@link #apply}, and tells the listeners
-   * that it was received.
-   */
   public UpdateResult received(Update update, String origin) throws InterruptedException {
-    return apply(update, check(update, origin, true), Version.MAX_NUMBER);
+    return replica.received(update, origin);
   }
 
-  private UpdateResult apply(Update update, String origin, long base) throws InterruptedException {
-    UpdateResult result;
-    try {
-      result = store.store(List.of(update), origin, base).singleResult();
-    } catch (StoreException e) {
-      missed(update.key(), update.version(), String.valueOf(e.getMessage()));
-      throw e;
-    }
-    applied(update, result);
-    purges.stored(update.key());
-    return result;
-  }
-
-  /**
-   * Applies several updates. A failed update does not stop the others.
-   *
-   * @return the results; for an error, the notice is the reason
-   */
   public Map<Update, UpdateResult> applyAll(List<Update> updates, String origin)
       throws InterruptedException {
     Map<Update, UpdateResult> results = new LinkedHashMap<>();
-    Map<String, List<Update>> byOrigin = new LinkedHashMap<>();
-    for (Update update : updates) {
-      try {
-        byOrigin.computeIfAbsent(check(update, origin, false), o -> new ArrayList<>()).add(update);
-      } catch (RejectedException | StoreException e) {
-        results.put(update, UpdateResult.error(update, e));
-      }
-    }
-    for (Map.Entry<String, List<Update>> group : byOrigin.entrySet()) {
-      List<Update> checked = group.getValue();
-      try {
-        List<UpdateResult> stored = store.applyAll(checked, group.getKey());
-        for (int i = 0; i < stored.size(); i++) {
-          results.put(checked.get(i), stored.get(i));
-          applied(checked.get(i), stored.get(i));
-          if (!stored.get(i).isError()) {
-            purges.stored(checked.get(i).key());
-          }
+    for (int from = 0, to = 0; from < updates.size(); from = to) {
+      try (ChangeSet set = new ChangeSet(replica.store())) {
+        // A set has one version of each key.
+        while (to < updates.size() && !set.keys().contains(updates.get(to).key())) {
+          set.add(updates.get(to++));
         }
-      } catch (StoreException e) { // The lock could not be acquired.
-        checked.forEach(update -> results.put(update, UpdateResult.error(update, e)));
+        Map<Key, UpdateResult> applied = replica.apply(set, origin).keys();
+        updates.subList(from, to).forEach(one -> results.put(one, applied.get(one.key())));
       }
     }
     return results;
   }
 
-  /**
-   * Returns the last version that was rejected because of its signature. Any member can send such a
-   * version. Each occurrence yields a new object, so identity shows whether it was received again.
-   */
   public Optional<Map.Entry<Key, Rejection>> distrusted() {
-    rejected.track();
-    return Optional.ofNullable(rejected.distrusted());
+    return replica.distrusted();
   }
 
-  /** Verifies a version's signature and returns the signer; see {@link Trust#check}. */
-  Optional<String> signer(Key key, Version version, Optional<String> signature) {
-    try {
-      return trust.check(key, version, signature);
-    } catch (RejectedException e) {
-      rejected.distrust(key, new Rejection(version.number(), e.reason(), false));
-      throw e;
-    }
-  }
-
-  /** Verifies and validates an update, and returns its origin with the signer's name appended. */
-  private String check(Update update, String origin, boolean wasOnNetwork)
-      throws InterruptedException {
-    Key key = update.key();
-    Optional<String> signer = signer(key, update.version(), update.signature());
-    if (wasOnNetwork) {
-      received(key, update.version());
-    }
-    // An older version changes nothing, so no program needs to check it.
-    List<Entry> history = store.history(key);
-    if (history.isEmpty() || update.replaces(history.get(0))) {
-      Optional<String> reason = validator.rejection(update);
-      if (reason.isPresent()) {
-        rejected.remember(key, new Rejection(update.version().number(), reason.get(), true));
-        for (Listener listener : listeners) {
-          listener.rejected(key, update.version(), reason.get());
-        }
-        throw new RejectedException(reason.get());
-      }
-    }
-    return signer.isPresent() ? origin + ", signed by " + signer.get() : origin;
-  }
-
-  private void received(Key key, Version version) {
-    for (Listener listener : listeners) {
-      listener.received(key, version);
-    }
-  }
-
-  /**
-   * Returns the newest versions that this node has rejected or cannot obtain. Another process may
-   * have stored them, or newer versions, in the meantime.
-   */
   public Map<Key, Rejection> rejections() {
-    rejected.track();
-    return Map.copyOf(rejected.all());
+    return replica.rejections();
   }
 
-  /** Returns the highest number of a key that this node has seen but not stored; -1 for none. */
-  long missingNumber(Key key) {
-    long fetched =
-        fetches.stream()
-            .filter(one -> one.key().equals(key))
-            .mapToLong(one -> one.version().number())
-            .max()
-            .orElse(-1);
-    Rejection rejection = rejected.of(key);
-    return rejection == null ? fetched : Math.max(fetched, rejection.number);
-  }
-
-  private void applied(Update update, UpdateResult result) {
-    if (result.isError()) {
-      if (result.result() != UpdateResult.Result.REJECTED) {
-        missed(update.key(), update.version(), result.notice().orElse(""));
-      }
-      return;
-    }
-    rejected.stored(update.key(), update.version().number());
-    if (result.result() == UpdateResult.Result.RENEWED) {
-      renewed(update.key(), update.version());
-    } else if (result.changed()) {
-      changed(update.key(), update.version(), update.order());
-    }
-  }
-
-  /** Notifies the listeners that a newer version has the same content as the previous one. */
   public void renewed(Key key, Version version) {
-    for (Listener listener : listeners) {
-      listener.renewed(key, version);
-    }
+    replica.renewed(key, version);
   }
 
-  /**
-   * Notifies the listeners of a change, also of one that another process made.
-   *
-   * @param order as {@link Update#order} returns it
-   */
   public void changed(Key key, Version version, String order) {
-    for (Listener listener : listeners) {
-      listener.changed(key, version, order);
-    }
+    replica.changed(key, version, order);
   }
 
   /**
@@ -498,249 +300,79 @@ public final class Replica {
    */
   @Deprecated(since = "0.1", forRemoval = false)
   public void changed(Key key, Version version) {
-    changed(key, version, store.file(key).order());
+    changed(key, version, replica.store().file(key).order());
   }
 
-  /** Notifies the listeners that a key's file has been edited. */
   public void edited(Key key) {
-    for (Listener listener : listeners) {
-      listener.edited(key);
-    }
+    replica.edited(key);
   }
 
-  /** Notifies the listeners that a key was removed without a tombstone. */
   public void removed(Key key) {
-    for (Listener listener : listeners) {
-      listener.removed(key);
-    }
+    replica.removed(key);
   }
 
-  /** Verifies the signature of a rolling update message; see {@link Trust#checkBatch}. */
   public void checkBatch(Key key, Version version, String batchScope, Optional<String> signature) {
-    trust.checkBatch(key, version, batchScope, signature);
+    replica.checkBatch(key, version, batchScope, signature);
   }
 
-  /** Returns whether changes of a key should use a rolling update; see {@link UpdateValidator}. */
   public boolean requiresRollout(Key key) {
-    return validator.requiresRollout(key);
+    return replica.requiresRollout(key);
   }
 
-  /**
-   * Returns why this node rejects an update, without quoting its content; empty if it accepts the
-   * update.
-   */
   public Optional<String> rejection(Update update) throws InterruptedException {
-    return validator.rejection(update);
+    return replica.rejection(update);
   }
 
-  /**
-   * Returns what an update would do. Runs the rules' validation commands but changes nothing.
-   *
-   * @param signature the signature over {@link Preview#SIGNED_TEXT}
-   * @param update the update; empty if there is no content to validate
-   */
   public Preview preview(
       Key key, Version version, Optional<String> signature, Optional<Update> update)
       throws InterruptedException {
-    try {
-      checkBatch(key, version, Preview.SIGNED_TEXT, signature);
-    } catch (RejectedException e) {
-      return new Preview(e.reason(), "");
-    }
-    Optional<String> reason = update.isPresent() ? rejection(update.get()) : Optional.empty();
-    return reason.isPresent()
-        ? new Preview(reason.get(), "")
-        : new Preview("", effects.describe(key));
+    return replica.preview(key, version, signature, update);
   }
 
-  /**
-   * Stages a version before it is published and notifies the listeners; see {@link
-   * ConfigStore#stage}.
-   */
   public void stage(Update received, StagedVersion staged) throws InterruptedException {
-    Key key = received.key();
-    // The signature does not cover the field order.
-    Update update = trust.requiresSignature() ? received.sorted() : received;
-    Optional<Version> before = store.state(key).shown();
-    String order = store.file(key).order();
-    store.stage(update, staged);
-    if (before.isPresent()
-        && before.get().hasContentOf(update.version())
-        && order.equals(update.order())) {
-      renewed(key, update.version());
-    } else {
-      changed(key, update.version(), update.order());
-    }
+    replica.stage(Map.of(received, staged));
   }
 
-  /**
-   * Rolls back from the staged version to the published version. If this fails, call it again.
-   *
-   * @param fault see {@link StagedVersion}
-   */
   public void giveBack(Key key, String fault) throws InterruptedException {
-    String order = store.file(key).order();
-    // The result is ignored: it is also false if an earlier call completed only part of the
-    // rollback.
-    boolean unused = store.giveBack(key, fault);
-    Optional<StagedVersion> returned = store.staged(key);
-    // If it is absent, a newer version has been published in the meantime.
-    if (returned.isPresent()) {
-      Version staged = returned.get().version();
-      Version now = store.state(key).version().orElse(Version.ofDeletion(staged.number()));
-      String orderNow = store.file(key).order();
-      if (now.hasContentOf(staged) && order.equals(orderNow)) {
-        renewed(key, now);
-      } else {
-        changed(key, now, orderNow);
-      }
-    }
+    replica.rollBack(List.of(key), fault);
   }
 
-  /** Returns whether a version is newer than the newest one in the history file. */
   public boolean isNewer(Key key, Version version) throws InterruptedException {
-    List<Entry> history = store.history(key);
-    return history.isEmpty() || version.isNewerThan(history.get(0).version());
+    return replica.isNewer(key, version);
   }
 
-  /**
-   * Returns whether the newest stored version passes the current signature check; true if there is
-   * no history file.
-   */
   public boolean isAccepted(Key key) throws InterruptedException {
-    List<Entry> history = store.history(key);
-    if (history.isEmpty()) {
-      return true;
-    }
-    Entry newest = history.get(0);
-    return trust.accepts(key, newest.version(), newest.signature());
+    return replica.isAccepted(key);
   }
 
-  /**
-   * Returns the newest version of a key for sending to other nodes; empty if there is no history
-   * file.
-   */
   public Optional<Update> newest(Key key) throws InterruptedException {
-    List<Entry> history = store.history(key);
-    if (history.isEmpty()) {
-      return Optional.empty();
-    }
-    Version version = history.get(0).version();
-    Optional<JsonObject> content = store.content(key, version);
-    return content.isEmpty() && !version.deleted()
-        ? Optional.empty() // The history file was replaced or set aside in the meantime.
-        : Optional.of(
-            Update.of(key, version.number(), content)
-                .withSignature(history.get(0).signature())
-                .with(history.get(0).authorship()));
+    return replica.newest(key);
   }
 
-  /** Passes another node's digest to the listeners, which validate the payload. */
   public void digestReceived(byte[] payload) {
-    for (Listener listener : listeners) {
-      listener.digestReceived(payload);
-    }
+    replica.digestReceived(payload);
   }
 
-  /**
-   * Handles the announcement of a version that is too long for gossip. Starts fetching the content,
-   * or applies the version if this node already received the content before publication.
-   *
-   * @return the result if the version was applied
-   * @throws RejectedException if the version is not trusted, or this process cannot fetch it
-   */
   public Optional<UpdateResult> announced(Announcement announcement) throws InterruptedException {
-    Key key = announcement.key();
-    Version version = announcement.version();
-    Optional<String> unused = signer(key, version, announcement.signature());
-    boolean isNewer = isNewer(key, version);
-    Optional<JsonObject> known = isNewer ? store.content(key, version) : Optional.empty();
-    if (known.isPresent()) { // This node received the content before the version was published.
-      Update update = Update.of(key, version.number(), known).with(announcement.authorship());
-      return Optional.of(
-          apply(update.withSignature(announcement.signature()), "peer " + announcement.holder()));
-    }
-    received(key, version);
-    if (!isNewer) {
-      return Optional.empty();
-    }
-    boolean fetched = false;
-    for (Listener listener : listeners) {
-      fetched |= listener.announced(announcement);
-    }
-    if (!fetched) {
-      rejected.remember(key, new Rejection(version.number(), CANNOT_FETCH, true));
-      throw new RejectedException(CANNOT_FETCH);
-    }
-    return Optional.empty();
+    return replica.announced(announcement);
   }
 
-  /**
-   * Starts fetching a version that a node offers; see {@link Listener#offered}. Does not block, and
-   * may safely be called while the same version is being fetched.
-   *
-   * @throws RejectedException if this process cannot fetch from peers
-   */
   public void fetchOffered(Key key, Version version, String holder, Consumer<String> problem) {
-    boolean fetched = false;
-    for (Listener listener : listeners) {
-      fetched |= listener.offered(key, version, holder, problem);
-    }
-    if (!fetched) {
-      throw new RejectedException(CANNOT_FETCH);
-    }
+    replica.fetchOffered(key, version, holder, problem);
   }
 
-  /**
-   * Records, for the status, why this node does not yet have a newer version of a key that it will
-   * obtain later.
-   *
-   * @param reason one line without configuration values
-   */
   public void missed(Key key, Version version, String reason) {
-    rejected.remember(key, new Rejection(version.number(), reason, false));
+    replica.missed(key, version, reason);
   }
 
-  /**
-   * Returns the {@link #status} as a response in the format of the query, which is either the
-   * current or the legacy format.
-   */
   public Optional<byte[]> answerStatus(String question, Set<String> products)
       throws InterruptedException {
-    if (!LegacyStatusFormat.isQuery(question)) {
-      return status(question, products).map(ConfigStatus::payload);
-    }
-    return status(LegacyStatusFormat.subject(question), products).map(ConfigStatus::legacyPayload);
+    return replica.answerStatus(question, products);
   }
 
-  /**
-   * Returns the status of all products, one product or one key.
-   *
-   * @param subject the payload of the query; see {@link ConfigStatus}
-   * @param products the products of this node
-   * @return the status; empty if the query is about another product
-   * @throws RejectedException if the files of a product cannot be read
-   */
   public Optional<ConfigStatus> status(String subject, Set<String> products)
       throws InterruptedException {
-    StatusReader reader = new StatusReader(store, index, rejected, fetches, effects);
-    List<ProductStatus> rows = new ArrayList<>();
-    Optional<KeyStatus> status = Optional.empty();
-    boolean isRolling = false;
-    if (subject.isEmpty()) {
-      for (String product : new TreeSet<>(products)) {
-        rows.add(reader.ofProduct(product));
-      }
-    } else if (products.contains(subject)) {
-      rows.add(reader.ofProduct(subject));
-    } else if (subject.contains("/") && products.contains(Key.parse(subject).product())) {
-      Key key = Key.parse(subject);
-      status = reader.ofKey(key);
-      isRolling = requiresRollout(key);
-    } else {
-      return Optional.empty();
-    }
-    return Optional.of(new ConfigStatus(rows, false, status, trust.cluster(), isRolling));
+    return replica.status(subject, products);
   }
 
   /**

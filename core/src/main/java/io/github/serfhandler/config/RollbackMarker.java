@@ -43,12 +43,12 @@ public final class RollbackMarker {
   }
 
   /** Returns the highest rolled-back version number of a single key; -1 if there is none. */
-  static long last(ConfigStore store, Key key) throws InterruptedException {
+  public static long last(LocalStore store, Key key) throws InterruptedException {
     return store.newest(key(key, key.name())).map(Version::number).orElse(-1L);
   }
 
   /** Returns the highest rolled-back version number of a key or change set; -1 if there is none. */
-  public static long last(ConfigStore store, Key key, Version version) throws InterruptedException {
+  public static long last(LocalStore store, Key key, Version version) throws InterruptedException {
     return store.newest(key(key, version)).map(Version::number).orElse(-1L);
   }
 }

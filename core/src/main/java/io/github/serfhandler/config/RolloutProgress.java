@@ -41,9 +41,9 @@ public record RolloutProgress(
   }
 
   private static final Comparator<RolloutProgress> OLDEST_FIRST =
-      Comparator.comparing(RolloutProgress::version)
+      Comparator.comparingLong(RolloutProgress::version)
           .thenComparing(RolloutProgress::isReturn)
-          .thenComparing(one -> one.isReturn ? -one.having : one.having);
+          .thenComparingLong(one -> one.isReturn ? -one.having : one.having);
 
   /** Creates a progress report without a node's position. */
   public RolloutProgress(
@@ -107,9 +107,11 @@ public record RolloutProgress(
   /** Returns a sentence for users, without a final period. */
   @Override
   public String toString() {
+    Object name =
+        key.name().equals(ConfigStore.CHANGE_SET) ? "a change set of " + key.product() : key;
     return isReturn
-        ? "%s version %d is being rolled back".formatted(key, version)
+        ? "%s version %d is being rolled back".formatted(name, version)
         : "rolling update of %s to version %d is in progress: %d of %d nodes, started on %s"
-            .formatted(key, version, having, nodes, from);
+            .formatted(name, version, having, nodes, from);
   }
 }

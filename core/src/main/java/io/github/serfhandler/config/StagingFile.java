@@ -19,9 +19,11 @@ import java.util.Set;
  * The file {@code KEY.turn}, which holds a staged version with its content, or a rolled-back
  * version. Immutable.
  *
- * @param content the content; empty after a rollback
+ * @param content the content; empty for a deletion, and after a rollback
+ * @param isDeletion whether the key is deleted. The version in {@code staged} is then a stand-in.
+ *     Earlier releases take such a file for one that was rolled back
  */
-record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
+record StagingFile(StagedVersion staged, Optional<JsonObject> content, boolean isDeletion) {
   private static final long FORMAT = 1;
   private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 512 * 1024;
 
@@ -53,10 +55,13 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
     if (content.isPresent() && !content.get().sha256().equals(version.sha256())) {
       return Optional.empty();
     }
+    boolean isDeletion = Json.isTrue(object, "deleted");
     StagedVersion staged =
         new StagedVersion(
             version,
-            content.isPresent() ? Math.toIntExact(object.required("turn").asLong()) : 0,
+            content.isPresent() || isDeletion
+                ? Math.toIntExact(object.required("turn").asLong())
+                : 0,
             object.required("position").asText(),
             object.required("from").asText(),
             Json.text(object, "fault"),
@@ -65,7 +70,7 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
                 Json.toMap(
                     Json.object(object, "instances"), count -> Math.toIntExact(count.asLong())),
                 Set.copyOf(Json.texts(Json.array(object, "stopped")))));
-    return Optional.of(new StagingFile(staged, content));
+    return Optional.of(new StagingFile(staged, content, isDeletion));
   }
 
   byte[] bytes() {
@@ -92,12 +97,20 @@ record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
     if (!baseline.stopped().isEmpty()) {
       object.put("stopped", JsonArray.ofTexts(baseline.stopped().stream().sorted().toList()));
     }
+    if (isDeletion) {
+      object.put("deleted", true);
+    }
     content.ifPresent(value -> object.put("content", value));
     return Checksum.add(object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
   /** Returns the file as it is after a rollback. */
   StagingFile rolledBack(String fault) {
-    return new StagingFile(staged.returned(fault), Optional.empty());
+    return new StagingFile(staged.returned(fault), Optional.empty(), isDeletion);
+  }
+
+  /** Returns the version that applications get while it is staged. */
+  Version shown() {
+    return isDeletion ? Version.ofDeletion(staged.version().number()) : staged.version();
   }
 }

@@ -6,10 +6,12 @@ import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Replica.Rejection;
 import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.files.managed.Progress;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.util.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -19,14 +21,14 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the parts of a {@link ConfigStatus} from the state of a {@link Replica}. Used for one
- * query.
+ * Derives the parts of a {@link ConfigStatus} from the state of a {@link LocalReplica}. Used for
+ * one query.
  *
  * @param index supplies the keys of products; null to read them from the files
  * @param fetches the versions that are being fetched
  */
 record StatusReader(
-    ConfigStore store,
+    LocalStore store,
     @Nullable ConfigIndex index,
     Rejections rejections,
     Collection<Announcement> fetches,
@@ -60,7 +62,8 @@ record StatusReader(
       rejection = null;
     }
     boolean isMissing = version.isEmpty() && rejection != null && !rejection.isFinal();
-    String pending = rejection == null ? effects.await(key, Duration.ZERO) : "";
+    Progress pending =
+        rejection == null ? BulkEffects.progress(effects, List.of(key)) : Progress.DONE;
     return Optional.of(
         new KeyStatus(
             version,
@@ -71,11 +74,53 @@ record StatusReader(
             state.newest().flatMap(Entry::signature),
             state.newest().isPresent() && state.newest().get().isFromStore(),
             state.newest().isPresent() ? store.storedMillis(key) : 0,
-            rejection == null ? pending : rejection.reason(),
+            rejection == null ? reason(pending) : rejection.reason(),
             state.newest().map(Entry::order),
             store.recentlyRolledBack(key).map(StagedVersion::version).map(Version::number),
             store.previous(key).map(Version::number),
-            !pending.isEmpty() && !effects.isStuck(key)));
+            pending.stage() == Progress.Stage.UNDER_WAY));
+  }
+
+  private static String reason(Progress pending) {
+    return pending.isFinal() ? ResponseToken.FAILED.write(pending.reason()) : pending.reason();
+  }
+
+  /**
+   * Returns the status of the key that stands for a change set. It has a version if all keys of the
+   * set have theirs, and is empty if this process cannot store a set as a whole.
+   */
+  Optional<KeyStatus> ofSet(String product, ChangeSetId set) throws InterruptedException {
+    if (index == null) {
+      return Optional.empty();
+    }
+    List<Key> keys = new ArrayList<>();
+    states(product)
+        .forEach((name, state) -> {
+          if (state.newest().filter(set::contains).isPresent()) {
+            keys.add(new Key(product, name));
+          }
+        });
+    Update whole = set.asUpdate(product);
+    Rejection problem = rejections.of(set);
+    boolean isStored = keys.size() == set.size();
+    Progress pending = isStored ? BulkEffects.progress(effects, keys) : Progress.DONE;
+    boolean isFetching = fetches.stream().anyMatch(one -> one.key().equals(whole.key()));
+    String missing = problem != null ? problem.reason() : isFetching ? ConfigStatus.FETCHING : "";
+    return Optional.of(
+        new KeyStatus(
+            Optional.of(whole.version()).filter(any -> isStored),
+            isStored ? "" : ConfigStatus.MISSING,
+            Optional.ofNullable(problem)
+                .filter(one -> one.isFinal() && !isStored)
+                .map(Rejection::number),
+            Optional.empty(),
+            false,
+            0,
+            isStored ? reason(pending) : missing,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            pending.stage() == Progress.Stage.UNDER_WAY));
   }
 
   ProductStatus ofProduct(String product) throws InterruptedException {
@@ -120,13 +165,15 @@ record StatusReader(
             .formatted(one.getKey().name(), one.getValue().number(), one.getValue().reason());
       }
     }
-    for (String name : states.keySet()) {
-      String pending = effects.await(new Key(product, name), Duration.ZERO);
-      if (!pending.isEmpty()) {
-        return name + ": " + pending;
-      }
+    List<Key> keys = states.keySet().stream().map(name -> new Key(product, name)).toList();
+    Progress pending = BulkEffects.progress(effects, keys);
+    while (!pending.isDone() && keys.size() > 1) { // A binary search for the first such key.
+      List<Key> half = keys.subList(0, keys.size() / 2);
+      boolean isDone = BulkEffects.progress(effects, half).isDone();
+      keys = isDone ? keys.subList(half.size(), keys.size()) : half;
     }
-    return "";
+    pending = pending.isDone() ? pending : BulkEffects.progress(effects, keys);
+    return pending.isDone() ? "" : keys.get(0).name() + ": " + pending.reason();
   }
 
   private SortedMap<String, KeyState> states(String product) throws InterruptedException {

@@ -34,7 +34,7 @@ record StoredKey(Optional<KeyHistoryFile> record, VisibleFile file, Optional<Sta
     return new KeyState(
         record.isPresent() ? Optional.of(record.get().newest()) : Optional.empty(),
         Optional.ofNullable(drift),
-        drift == Drift.TRYING ? staging.map(file -> file.staged().version()) : Optional.empty());
+        drift == Drift.TRYING ? staging.map(StagingFile::shown) : Optional.empty());
   }
 
   /** Returns whether the value file should contain a staged version. */
@@ -45,14 +45,17 @@ record StoredKey(Optional<KeyHistoryFile> record, VisibleFile file, Optional<Sta
   /** Returns the version that the value file should contain; null if the file should not exist. */
   @Nullable Version shown() {
     return isStaged()
-        ? staging.orElseThrow().staged().version()
+        ? staging.orElseThrow().shown()
         : record.isPresent() ? record.get().newest().version() : null;
   }
 
   private @Nullable Drift drift() {
     if (staging.isPresent()) {
       Version version = file.update().map(Update::version).orElse(null);
-      boolean isShown = staging.get().staged().version().equals(version);
+      boolean isShown =
+          staging.get().isDeletion()
+              ? isStaged() && !file.isPresent()
+              : staging.get().shown().equals(version);
       if (isShown || (isStaged() && isPublished(version))) {
         return isShown && isStaged() ? Drift.TRYING : Drift.BEHIND;
       } else if (isStaged()) {

@@ -36,14 +36,14 @@ public final class StoredSignatures {
    */
   public record Page(List<Signed> versions, int next) {}
 
-  private final Replica replica;
+  private final LocalReplica replica;
   private final ConfigFiles files;
   private final ConfigLock lock;
 
-  public StoredSignatures(Replica replica) {
+  public StoredSignatures(LocalReplica replica) {
     this.replica = replica;
     this.files = replica.store().files();
-    this.lock = new ConfigLock(files.confDir(), ConfigLock.TIMEOUT);
+    this.lock = new ConfigLock(files.confDir(), files.store(), ConfigLock.TIMEOUT);
   }
 
   /** Returns the page that starts at a bucket, for the products that this node shares. */
@@ -51,9 +51,8 @@ public final class StoredSignatures {
     Set<String> products = replica.shared();
     Map<Integer, List<Key>> keys =
         products.stream()
-            .flatMap(
-                product ->
-                    files.namesOfRecords(product).stream().map(name -> new Key(product, name)))
+            .flatMap(product ->
+                files.namesOfRecords(product).stream().map(name -> new Key(product, name)))
             .collect(Collectors.groupingBy(TombstoneArchive::bucket));
     Map<Key, Entry> found = new LinkedHashMap<>();
     int bucket = Math.max(0, first);

@@ -72,16 +72,15 @@ final class TombstoneArchive {
       byFile.computeIfAbsent(file(deletion.key()), file -> new ArrayList<>()).add(deletion);
     }
     WriteBatch batch = store.batch();
-    byFile.forEach(
-        (file, added) -> {
-          Map<String, String> lines = read(file);
-          for (Deletion deletion : added) {
-            // Move the line to the end, even if the key already has an older tombstone.
-            String unused = lines.remove(deletion.key().toString());
-            lines.put(deletion.key().toString(), line(deletion));
-          }
-          batch.writePrivate(file, ByteBuffer.wrap(text(lines.values())));
-        });
+    byFile.forEach((file, added) -> {
+      Map<String, String> lines = read(file);
+      for (Deletion deletion : added) {
+        // Move the line to the end, even if the key already has an older tombstone.
+        String unused = lines.remove(deletion.key().toString());
+        lines.put(deletion.key().toString(), line(deletion));
+      }
+      batch.writePrivate(file, ByteBuffer.wrap(text(lines.values())));
+    });
     batch.sync();
   }
 
@@ -98,13 +97,12 @@ final class TombstoneArchive {
   List<Deletion> list(int bucket) {
     List<Deletion> found = new ArrayList<>();
     read(folder.resolve(Integer.toString(bucket)))
-        .forEach(
-            (key, line) -> {
-              String[] names = key.split("/", -1);
-              if (names.length == 2 && NameRules.isLegal(names[0]) && NameRules.isLegal(names[1])) {
-                parse(line).ifPresent(entry -> found.add(new Deletion(Key.parse(key), entry)));
-              }
-            });
+        .forEach((key, line) -> {
+          String[] names = key.split("/", -1);
+          if (names.length == 2 && NameRules.isLegal(names[0]) && NameRules.isLegal(names[1])) {
+            parse(line).ifPresent(entry -> found.add(new Deletion(Key.parse(key), entry)));
+          }
+        });
     return found;
   }
 

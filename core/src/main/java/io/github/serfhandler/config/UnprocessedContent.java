@@ -24,22 +24,23 @@ public final class UnprocessedContent {
    * @throws RejectedException otherwise; the reason names the JSON field, the tool and its command
    */
   public static <T extends JsonValue> T reject(T value) {
-    reject(value, "");
+    reject(value, new StringBuilder());
     return value;
   }
 
-  private static void reject(JsonValue value, String path) {
+  /** All values share one path, because copying a long name for each would take quadratic time. */
+  private static void reject(JsonValue value, StringBuilder path) {
+    int length = path.length();
     if (value instanceof JsonText text) {
       SuspectText.unprocessed(text.text())
-          .ifPresent(
-              found -> {
-                throw new RejectedException(
-                    (path.isEmpty() ? "the string" : path) + " has " + found);
-              });
+          .ifPresent(found -> {
+            throw new RejectedException((path.isEmpty() ? "the string" : path) + " has " + found);
+          });
     } else if (value instanceof JsonArray array) {
       List<JsonValue> elements = array.elements();
       for (int i = 0; i < elements.size(); i++) {
-        reject(elements.get(i), path + "/" + i);
+        reject(elements.get(i), path.append('/').append(i));
+        path.setLength(length);
       }
     } else if (value instanceof JsonObject object) {
       if (object.member("kind").filter(new JsonText("SealedSecret")::equals).isPresent()) {
@@ -47,7 +48,8 @@ public final class UnprocessedContent {
             "the content is a SealedSecret, which only its Kubernetes controller can decrypt; publish the decrypted values");
       }
       for (Map.Entry<String, JsonValue> member : object.members().entrySet()) {
-        reject(member.getValue(), path + "/" + member.getKey());
+        reject(member.getValue(), path.append('/').append(member.getKey()));
+        path.setLength(length);
       }
     }
   }

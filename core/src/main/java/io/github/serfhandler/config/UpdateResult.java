@@ -3,7 +3,7 @@ package io.github.serfhandler.config;
 import java.util.Optional;
 
 /**
- * The result of storing a configuration update in this node's {@link ConfigStore}. Immutable.
+ * The result of storing a configuration update in this node's {@link LocalStore}. Immutable.
  *
  * @param result how the update compares with the stored version
  * @param stored the version that this node has now; that of the update if it failed
@@ -25,9 +25,9 @@ public record UpdateResult(Result result, Version stored, Optional<String> notic
   }
 
   /** Returns the result of an update that failed with the given exception. */
-  static UpdateResult error(Update update, RuntimeException e) {
+  static UpdateResult error(Version version, RuntimeException e) {
     Result result = e instanceof RejectedException ? Result.REJECTED : Result.FAILED;
-    return new UpdateResult(result, update.version(), Optional.of(String.valueOf(e.getMessage())));
+    return new UpdateResult(result, version, Optional.of(String.valueOf(e.getMessage())));
   }
 
   /** Returns whether the update changed this node's copy. */

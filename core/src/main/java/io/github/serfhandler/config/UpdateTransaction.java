@@ -5,51 +5,51 @@ import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.schedule.DaemonThreads;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a group of updates. The caller must hold the {@link ConfigLock}. Each transaction is used
- * once.
+ * Stores a group of updates together. The caller must hold the {@link ConfigLock}. Used once.
  *
- * <p>{@link #add} compares an update with the stored version, and {@link #commit} writes all that
- * are newer: first all history files, then the value files. After a crash at any point, a key
- * therefore has either its old history file and old value file, or its new history file, from which
- * the value file is written later.
+ * <p>{@link #add} compares an update with the stored version, and passes a newer one to {@link
+ * KeyWrites}. An update that is rejected is left out, and does not stop the others.
  */
-final class UpdateTransaction {
-  /** Approximate number of bytes after which the pending updates are written. */
-  private static final int MAX_PENDING_BYTES = 4 * 1024 * 1024;
-
+final class UpdateTransaction implements AutoCloseable {
   private static final byte[] NOTHING = {};
 
-  private final ConfigStore store;
+  private final LocalStore store;
   private final ConfigFiles files;
   private final int history;
   private final String time;
-  private final String origin;
 
   private final List<UpdateResult> results = new ArrayList<>();
-  private final List<Write> pending = new ArrayList<>();
-  private final Set<Key> pendingKeys = new HashSet<>();
-  private int pendingBytes;
-  private @Nullable RuntimeException failure;
 
-  UpdateTransaction(ConfigStore store, ConfigFiles files, int history, String time, String origin) {
+  /** The index in {@link #results} of each update that {@link #commit} has yet to write. */
+  private final Map<Key, Integer> pending = new HashMap<>();
+
+  private KeyWrites writes;
+  private String checkedProduct = "";
+
+  /** The number of pending keys that have no history file yet. */
+  private int newKeys;
+
+  private @Nullable RuntimeException failure;
+  private @Nullable ChangeSetId published;
+
+  UpdateTransaction(LocalStore store, int history, String time) {
     this.store = store;
-    this.files = files;
+    this.files = store.files();
     this.history = history;
     this.time = time;
-    this.origin = origin;
+    this.writes = new KeyWrites(store);
   }
 
   /** Returns the results of the updates in their order; complete after {@link #commit}. */
@@ -65,30 +65,79 @@ final class UpdateTransaction {
     return results.get(0);
   }
 
+  /** Returns the set that {@link #addAll} has published; null if there is none. */
+  @Nullable ChangeSetId set() {
+    return published;
+  }
+
+  /**
+   * Adds the updates that have an origin, as the only ones of this transaction.
+   *
+   * @param publishes whether they become a new set. Its ID includes the number of keys, so it is
+   *     prepared again if a key turns out not to be stored.
+   */
+  void addAll(ChangeSet updates, Map<Key, String> origins, boolean publishes) {
+    Set<Key> members = new HashSet<>(origins.keySet());
+    do {
+      reset();
+      results.clear();
+      published = publishes && members.size() > 1 ? ChangeSetId.random(members.size()) : null;
+      for (Update update : updates) {
+        String origin = origins.get(update.key());
+        if (origin != null) {
+          long base = publishes ? update.version().number() - 1 : Version.MAX_NUMBER;
+          add(update, origin, base, members.contains(update.key()) ? published : null);
+        }
+      }
+    } while (published != null && members.retainAll(pending.keySet()));
+  }
+
   /**
    * Adds an update; if that fails, its result says why.
    *
+   * @param origin how the update arrived, for the history
    * @param base the highest version number that the update may replace
+   * @param set the set in which this node publishes the update; null if it does not
    */
-  void add(Update update, long base) {
+  void add(Update update, String origin, long base, @Nullable ChangeSetId set) {
     try {
-      compareAndAdd(update, base);
+      if (pending.containsKey(update.key())) {
+        commit();
+      }
+      if (!update.key().product().equals(checkedProduct)) {
+        files.checkProduct(update.key().product());
+        checkedProduct = update.key().product();
+      }
+      files.checkFiles(update.key());
+      StoredKey stored = store.recovery().read(update.key());
+      compareAndAdd(
+          set == null ? update : asMember(update, set, stored.version(), origin),
+          stored,
+          KeyHistoryFile.origin(origin),
+          base);
     } catch (RejectedException | StoreException e) {
       failure = e;
-      results.add(UpdateResult.error(update, e));
+      results.add(UpdateResult.error(update.version(), e));
     }
   }
 
-  private void compareAndAdd(Update update, long base) {
-    Key key = update.key();
-    if (pendingKeys.contains(key) || pendingBytes > MAX_PENDING_BYTES) {
-      commit();
+  private static Update asMember(
+      Update update, ChangeSetId set, @Nullable Version before, String origin) {
+    long replaced = -1;
+    if (before != null && !before.deleted()) {
+      // The history keeps only the newest of two consecutive versions with the same content.
+      replaced = (before.hasContentOf(update.version()) ? update.version() : before).number();
     }
+    return update.with(
+        new ChangeSetId.Membership(set, replaced, origin.startsWith(Entry.STORE))
+            .addTo(update.authorship()));
+  }
+
+  private void compareAndAdd(Update update, StoredKey stored, String origin, long base) {
+    Key key = update.key();
     byte[] bytes = update.fileBytes();
     byte[] content = update.content().isPresent() ? update.content().get().line() : NOTHING;
     Entry entry = entry(update, origin, content);
-    files.check(key);
-    StoredKey stored = store.recovery().read(key);
     Optional<KeyHistoryFile> record = stored.record();
     if (record.isEmpty() && isOldDeletion(update)) {
       return;
@@ -106,9 +155,10 @@ final class UpdateTransaction {
         ConfigStore.KeyState unused = store.recovery().complete(key, stored);
         // Adopt the unmanaged value file by giving it a history file.
       } else if (update.version().equals(version)) {
-        store.limit().add(key, this);
-        files.writeRecord(key, KeyHistoryFile.of(entry, content));
-        files.sync();
+        store.limit().add(key, newKeys);
+        newKeys++;
+        pending.put(key, results.size());
+        writes.add(key, to -> to.writeRecord(key, KeyHistoryFile.of(entry, content)), to -> {});
       }
       results.add(new UpdateResult(Result.OLDER_OR_EQUAL, version, notice));
       return;
@@ -118,12 +168,13 @@ final class UpdateTransaction {
       files.prepareFile(key);
     }
     if (record.isEmpty() && !purgesStoredKey(update)) {
-      store.limit().add(key, this);
+      store.limit().add(key, newKeys);
+      newKeys++;
     }
     Optional<String> kept =
         record.isPresent()
             ? store.recovery().restoreEdited(key, stored, update.version())
-            : backUpUnmanaged(update, bytes, file);
+            : backUpUnmanaged(update, file);
     if (kept.isPresent()) {
       notice = Optional.of(notice.isPresent() ? notice.get() + "; " + kept.get() : kept.get());
     }
@@ -140,10 +191,8 @@ final class UpdateTransaction {
     } else {
       next = KeyHistoryFile.of(entry, content);
     }
-    next = next.withAccess(FileStore.access(files.file(key)));
-    pending.add(new Write(results.size(), update, bytes, next, stored.staging().isPresent()));
-    pendingKeys.add(key);
-    pendingBytes += bytes.length + next.contentBytes();
+    pending.put(key, results.size());
+    write(key, stored, next.withAccess(FileStore.access(files.file(key))), bytes);
     Version shown = stored.shown();
     boolean isRenewal =
         shown != null
@@ -152,6 +201,23 @@ final class UpdateTransaction {
             && update.order().equals(file.order());
     results.add(
         new UpdateResult(isRenewal ? Result.RENEWED : Result.APPLIED, update.version(), notice));
+  }
+
+  private void write(Key key, StoredKey stored, KeyHistoryFile record, byte[] bytes) {
+    Consumer<ConfigFiles> ofRecord = to -> to.writeRecord(key, record);
+    Consumer<ConfigFiles> ofValue =
+        to -> {
+          to.writeFile(key, bytes, record.access());
+          if (stored.staging().isPresent()) {
+            to.removeStaged(key);
+          }
+        };
+    // Beside a history file, another program's invalid file would count as edited after a crash.
+    if (stored.record().isEmpty() && !stored.file().problem().isEmpty()) {
+      writes.add(key, ofValue, ofRecord);
+    } else {
+      writes.add(key, ofRecord, ofValue);
+    }
   }
 
   /**
@@ -232,17 +298,12 @@ final class UpdateTransaction {
   }
 
   /** Backs up an unmanaged value file, and returns a message about it. */
-  private Optional<String> backUpUnmanaged(Update update, byte[] bytes, VisibleFile file) {
+  private Optional<String> backUpUnmanaged(Update update, VisibleFile file) {
     if (!file.isPresent() || file.isOriginal()) {
       return Optional.empty();
     }
     Key key = update.key();
     Path copy = files.copyOriginal(key);
-    if (file.update().isEmpty()) {
-      // Write this before the history file. Otherwise the file would count as edited after a crash.
-      files.writeFile(key, bytes, "");
-      files.sync();
-    }
     return Optional.of(
         file.replaced(
             files.name(files.file(key)),
@@ -251,99 +312,29 @@ final class UpdateTransaction {
             files.name(copy)));
   }
 
-  /** Writes the history files of all pending updates, and then their value files. */
+  /** Writes the pending updates. */
   void commit() {
-    boolean interrupted = false;
-    try {
-      for (int step = 0; step < 2; step++) {
-        writeAll();
-        if (step == 0) {
-          for (Key key : pendingKeys) {
-            store.announce(key);
-          }
-        }
-        // An interrupt would close the directory that is being synced, so it is deferred until the
-        // end.
-        interrupted |= Thread.interrupted();
-        files.sync();
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-    for (Write write : pending) {
-      if (write.failure != null) {
-        failure = write.failure;
-        results.set(write.index, UpdateResult.error(write.update, write.failure));
-      }
-    }
-    pending.clear();
-    pendingKeys.clear();
-    pendingBytes = 0;
-  }
-
-  /**
-   * Performs the next step of all pending updates. They are written in parallel, because a disk
-   * syncs several files almost as fast as one.
-   */
-  private void writeAll() {
-    int count = Math.min(files.threads(), pending.size());
-    if (count <= 1) {
-      for (Write write : pending) {
-        write.run();
-      }
-      return;
-    }
-    ExecutorService threads =
-        Executors.newFixedThreadPool(count, DaemonThreads.named("config-write"));
-    try {
-      CompletableFuture.allOf(
-              pending.stream()
-                  .map(write -> CompletableFuture.runAsync(write, threads))
-                  .toArray(CompletableFuture[]::new))
-          .join();
-    } finally {
-      threads.shutdown();
-    }
-  }
-
-  /** Writes an update's history file on the first call and its value file on the second. */
-  private final class Write implements Runnable {
-    final int index;
-    final Update update;
-    final byte[] bytes;
-    final KeyHistoryFile record;
-    boolean isRecorded;
-    @Nullable StoreException failure;
-
-    /** Whether this update supersedes a staged version. */
-    final boolean hasStaged;
-
-    Write(int index, Update update, byte[] bytes, KeyHistoryFile record, boolean hasStaged) {
-      this.index = index;
-      this.update = update;
-      this.bytes = bytes;
-      this.record = record;
-      this.hasStaged = hasStaged;
-    }
-
-    @Override
-    public void run() {
-      try {
-        if (isRecorded) {
-          files.writeFile(update.key(), bytes, record.access());
-          if (hasStaged) {
-            files.removeStaged(update.key());
-          }
-          files.requireSynced(update.key());
-        } else if (failure == null) {
-          files.writeRecord(update.key(), record);
-          isRecorded = true;
-        }
-      } catch (StoreException e) {
+    Map<Key, StoreException> failures = writes.commit();
+    pending.forEach((key, index) -> {
+      StoreException e = failures.get(key);
+      if (e != null) {
         failure = e;
+        results.set(index, UpdateResult.error(results.get(index).stored(), e));
       }
-    }
+    });
+    reset();
+  }
+
+  private void reset() {
+    writes.close();
+    writes = new KeyWrites(store);
+    pending.clear();
+    newKeys = 0;
+  }
+
+  /** Discards the updates that have not been committed. */
+  @Override
+  public void close() {
+    writes.close();
   }
 }

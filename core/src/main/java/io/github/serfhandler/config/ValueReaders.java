@@ -5,7 +5,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
@@ -16,7 +15,7 @@ import java.util.function.Predicate;
  */
 public final class ValueReaders {
   private final ReentrantLock lock = new ReentrantLock();
-  private final AtomicLong changeSets = new AtomicLong();
+  private final ChangeSetBarrier barrier;
   private final Set<Predicate<Key>> watchers = ConcurrentHashMap.newKeySet();
 
   /** The newest delivered version of each tracked key. */
@@ -28,7 +27,9 @@ public final class ValueReaders {
     T run() throws E, InterruptedException;
   }
 
-  ValueReaders() {}
+  ValueReaders(ChangeSetBarrier barrier) {
+    this.barrier = barrier;
+  }
 
   /** Makes each {@link #read} wait until this thread calls {@link #resume}. */
   public void pause() throws InterruptedException {
@@ -37,20 +38,16 @@ public final class ValueReaders {
 
   /** Ends a {@link #pause}. */
   public void resume() {
-    changeSets.incrementAndGet();
     lock.unlock();
   }
 
-  /** Returns the number of pauses that have ended. */
-  long changeSets() {
-    return changeSets.get();
-  }
-
-  /** Runs a read that sees all keys of a change set or none. */
+  /**
+   * Runs a read, more than once if necessary, until it has seen all keys of a change set or none.
+   */
   public <T, E extends Exception> T read(Read<T, E> read) throws E, InterruptedException {
     lock.lockInterruptibly();
     try {
-      return read.run();
+      return barrier.read(read);
     } finally {
       lock.unlock();
     }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.discovery;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.client.SerfException;
@@ -10,6 +9,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
@@ -39,6 +39,8 @@ public final class ChangeLogger implements SnapshotListener {
 
   private static final String STOPPED = "stopped";
 
+  private record AgentState(String name, Instant since, String lastError, long losses) {}
+
   private final Logger log;
   private final Clock clock;
   private final String agentAddr;
@@ -47,22 +49,16 @@ public final class ChangeLogger implements SnapshotListener {
   private final StateFile file;
   private final Optional<Function<Snapshot, List<String>>> checks;
 
-  @GuardedBy("this")
-  private String state = "starting";
+  /**
+   * The state of the Serf agent. The thread that builds the snapshots replaces it until the stop.
+   */
+  private volatile AgentState agent;
 
-  @GuardedBy("this")
-  private Instant since;
-
-  @GuardedBy("this")
-  private String lastError = "";
-
+  // Confined to the thread that writes the file.
   private Set<TagProblem> problems = Set.of();
   private Set<String> warnings = Set.of();
   private PassResult last = PassResult.NONE;
   private boolean withoutProducts;
-
-  @GuardedBy("this")
-  private long agentLosses;
 
   private long holds;
   private long passes;
@@ -70,9 +66,7 @@ public final class ChangeLogger implements SnapshotListener {
   private long writeFailures;
   private boolean statusDirty;
 
-  /** Whether the state of the Serf agent has changed since the last write. */
-  @GuardedBy("this")
-  private boolean isUrgent;
+  private AgentState writtenAgent;
 
   private Instant written = Instant.EPOCH;
 
@@ -106,11 +100,12 @@ public final class ChangeLogger implements SnapshotListener {
     this.file = file;
     this.checks = checks;
     this.explanation = explanation;
-    this.since = clock.instant();
+    this.agent = new AgentState("starting", clock.instant(), "", 0);
+    this.writtenAgent = agent;
   }
 
   @Override
-  public synchronized void reached() {
+  public void reached() {
     // Scripts wait for the word "answers" to learn that the daemon has started.
     log.log(Level.INFO, "the Serf agent at " + agentAddr + " answers");
     agentProblems.set(List.of());
@@ -118,7 +113,7 @@ public final class ChangeLogger implements SnapshotListener {
   }
 
   @Override
-  public synchronized void lost(SerfException reason, boolean wasReachable) {
+  public void lost(SerfException reason, boolean wasReachable) {
     String known = explanation.get();
     String text = known.isEmpty() ? String.valueOf(reason.getMessage()) : known;
     agentProblems.set(
@@ -126,26 +121,21 @@ public final class ChangeLogger implements SnapshotListener {
             Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond")
                 .because(text)));
     // A restart of the Serf agent causes several different errors. Each is logged once.
-    if (!wasReachable && text.equals(lastError)) {
+    if (!wasReachable && text.equals(agent.lastError)) {
       log.log(Level.DEBUG, text);
       return;
     }
     log.log(Level.WARNING, text + " (keeping the files; retrying)");
-    lastError = text;
-    if (state.equals("following")) {
-      agentLosses++;
-      enter("agent-away");
-    } else {
-      isUrgent = true;
-      changes.fire();
-    }
+    agent =
+        agent.name.equals("following")
+            ? new AgentState("agent-away", clock.instant(), text, agent.losses + 1)
+            : new AgentState(agent.name, agent.since, text, agent.losses);
+    changes.fire();
   }
 
   /** Records in the status file that the program stops. */
   public void stopped() {
-    synchronized (this) {
-      enter(STOPPED);
-    }
+    enter(STOPPED);
     writeStatus();
   }
 
@@ -162,11 +152,8 @@ public final class ChangeLogger implements SnapshotListener {
         && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
   }
 
-  @GuardedBy("this")
   private void enter(String next) {
-    state = next;
-    since = clock.instant();
-    isUrgent = true;
+    agent = new AgentState(next, clock.instant(), agent.lastError, agent.losses);
     changes.fire();
   }
 
@@ -222,6 +209,10 @@ public final class ChangeLogger implements SnapshotListener {
     return Stream.concat(agentProblems.get().stream(), fileProblems.get().stream()).toList();
   }
 
+  public Input problemChanges() {
+    return Input.anyOf(agentProblems, fileProblems);
+  }
+
   private static List<Problem> outdated(List<String> failures) {
     int count = failures.size();
     String text = count == 1 ? "a file is out of date" : count + " files are out of date";
@@ -240,16 +231,13 @@ public final class ChangeLogger implements SnapshotListener {
             && Reactions.isDue(
                 TimeUnit.NANOSECONDS.convert(
                     Duration.ofSeconds(1).minus(Duration.between(written, clock.instant()).abs())));
-    JsonObject.Builder status;
-    synchronized (this) {
-      if (!isDue && !isUrgent) {
-        return;
-      }
-      isUrgent = false;
-      status = status();
+    AgentState latest = agent;
+    if (!isDue && latest.equals(writtenAgent)) {
+      return;
     }
+    writtenAgent = latest;
     written = clock.instant();
-    file.writeStatus(status);
+    file.writeStatus(status(latest));
     statusDirty = !file.isWritten();
   }
 
@@ -277,22 +265,21 @@ public final class ChangeLogger implements SnapshotListener {
     warnings = found;
   }
 
-  @GuardedBy("this")
-  private JsonObject.Builder status() {
+  private JsonObject.Builder status(AgentState state) {
     return JsonObject.builder()
-        .put("state", state)
-        .put("since", since.toString())
+        .put("state", state.name)
+        .put("since", state.since.toString())
         .put("changed", clock.instant().toString())
         .put("settings", settings)
         .put("agentAddr", agentAddr)
         .put("agentName", last.agentName())
-        .put("lastError", lastError)
+        .put("lastError", state.lastError)
         .put("members", last.members().size())
         .put("instances", last.view().size())
         .put("problems", problems.size())
         .put("held", texts(last.view().retained()))
         .put("failures", texts(last.failures()))
-        .put("agentLosses", agentLosses)
+        .put("agentLosses", state.losses)
         .put("holds", holds)
         .put("passes", passes)
         .put("updates", updates)

@@ -2,6 +2,7 @@ package io.github.serfhandler.discovery;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Trigger;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +92,10 @@ final class CpuThrottle {
 
   /** Returns a note if CPU time has recently been short. */
   List<Problem> problems() {
-    shortages.track();
     return nanoTime.getAsLong() - noteUntil < 0 ? List.of(SHORTAGE) : List.of();
+  }
+
+  Input problemChanges() {
+    return shortages;
   }
 }

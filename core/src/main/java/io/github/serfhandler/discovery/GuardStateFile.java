@@ -190,13 +190,11 @@ public final class GuardStateFile {
       StringBuilder out,
       String kind,
       SortedMap<String, SortedMap<String, List<Instance>>> products) {
-    products.forEach(
-        (product, services) ->
-            services.forEach(
-                (service, instances) -> {
-                  service(out.append(kind), product, service).append('\n');
-                  instances.forEach(one -> instance(out, one).append('\n'));
-                }));
+    products.forEach((product, services) ->
+        services.forEach((service, instances) -> {
+          service(out.append(kind), product, service).append('\n');
+          instances.forEach(one -> instance(out, one).append('\n'));
+        }));
   }
 
   private static StringBuilder service(StringBuilder out, String product, String service) {

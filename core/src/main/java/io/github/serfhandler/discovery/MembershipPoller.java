@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -167,6 +168,10 @@ public final class MembershipPoller {
   /** Returns a note while a shortage of CPU time slows down polling. Thread-safe. */
   public List<Problem> problems() {
     return cpu.problems();
+  }
+
+  public Input problemChanges() {
+    return cpu.problemChanges();
   }
 
   /** Returns how long a shortage of CPU time delays the next request to the Serf agent. */

@@ -12,15 +12,16 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -97,8 +98,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  @GuardedBy("this")
-  private final Map<Conflict, Lines> conflicts = new LinkedHashMap<>();
+  private final Map<Conflict, Lines> conflicts = new ConcurrentHashMap<>();
 
   /** The machine at the address {@code theirs} claims the name of the one at {@code mine}. */
   private record Conflict(String name, String mine, String theirs) {
@@ -186,7 +186,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   @Override
-  public synchronized void passed(PassResult result) {
+  public void passed(PassResult result) {
     conflicts
         .keySet()
         .removeIf(one -> result.snapshot().catalog().nodes().stream().anyMatch(one::isEndedBy));
@@ -258,7 +258,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
   }
 
-  private synchronized void add(Conflict conflict) {
+  private void add(Conflict conflict) {
     forgetOld();
     if (conflicts.size() < MAX_NAMES || conflicts.containsKey(conflict)) {
       long now = scheduler.nanoTime();
@@ -276,8 +276,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   /** Returns a problem for each persistent name conflict that the local Serf agent has logged. */
-  public synchronized List<Problem> problems() {
-    newLines.track();
+  public List<Problem> problems() {
     forgetOld();
     return conflicts.entrySet().stream()
         .filter(one -> one.getValue().isPersistent())
@@ -285,7 +284,10 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
         .toList();
   }
 
-  @GuardedBy("this")
+  public Input problemChanges() {
+    return newLines;
+  }
+
   private void forgetOld() {
     long now = scheduler.nanoTime();
     conflicts.values().removeIf(lines -> lines.isOver(now));

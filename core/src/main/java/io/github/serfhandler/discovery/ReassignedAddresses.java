@@ -128,9 +128,8 @@ public final class ReassignedAddresses implements AddressCheck {
         .filter(node -> node.status() == MemberStatus.ALIVE)
         .forEach(node -> address(node).ifPresent(used -> members.merge(used, 1, Integer::sum)));
     return absences.stream()
-        .filter(
-            one ->
-                foreign.contains(one) || lastAddress(one, catalog).map(members::get).orElse(0) == 1)
+        .filter(one ->
+            foreign.contains(one) || lastAddress(one, catalog).map(members::get).orElse(0) == 1)
         .map(Absence::node)
         .collect(Collectors.toSet());
   }
@@ -206,12 +205,11 @@ public final class ReassignedAddresses implements AddressCheck {
     Map<Absence, byte[]> errors =
         GossipKeyProbe.errors(open, one -> Objects.requireNonNull(samples.get(one)), TIMEOUT);
     Map<Absence, InetSocketAddress> reverse = new HashMap<>();
-    errors.forEach(
-        (one, error) -> {
-          if (!mayHaveMissedRotation || !GossipKeyProbe.isEncrypted(error)) {
-            reverse.put(one, local);
-          }
-        });
+    errors.forEach((one, error) -> {
+      if (!mayHaveMissedRotation || !GossipKeyProbe.isEncrypted(error)) {
+        reverse.put(one, local);
+      }
+    });
     return GossipKeyProbe.errors(reverse, one -> Objects.requireNonNull(errors.get(one)), TIMEOUT)
         .keySet();
   }
@@ -260,15 +258,14 @@ public final class ReassignedAddresses implements AddressCheck {
     }
     saved = new HashMap<>(identities);
     List<JsonValue> nodes = new ArrayList<>();
-    saved.forEach(
-        (absence, identity) ->
-            nodes.add(
-                JsonObject.builder()
-                    .put("name", absence.node)
-                    .put("since", absence.since.toEpochMilli())
-                    .put("address", Addresses.text(identity.address))
-                    .put("sample", Base64.getEncoder().encodeToString(identity.sample.bytes()))
-                    .build()));
+    saved.forEach((absence, identity) ->
+        nodes.add(
+            JsonObject.builder()
+                .put("name", absence.node)
+                .put("since", absence.since.toEpochMilli())
+                .put("address", Addresses.text(identity.address))
+                .put("sample", Base64.getEncoder().encodeToString(identity.sample.bytes()))
+                .build()));
     if (nodes.isEmpty()) {
       file.remove();
     } else {

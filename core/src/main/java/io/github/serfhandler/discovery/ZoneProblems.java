@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
@@ -49,6 +50,10 @@ public final class ZoneProblems implements SnapshotListener {
     return targets.get();
   }
 
+  public Input problemChanges() {
+    return Input.anyOf(failovers, unused, targets);
+  }
+
   /** Returns a problem if this node has no zone, or does not see a listed service. */
   public List<Problem> unused() {
     return unused.get();
@@ -63,14 +68,13 @@ public final class ZoneProblems implements SnapshotListener {
     List<String> names = new ArrayList<>();
     snapshot
         .withFailed()
-        .forEachService(
-            (name, all) -> {
-              if (rotation.service(name).isFailover()
-                  && (rotation.zones().services().contains(name)
-                      || all.stream().anyMatch(snapshot::isInOwnZone))) {
-                names.add(name);
-              }
-            });
+        .forEachService((name, all) -> {
+          if (rotation.service(name).isFailover()
+              && (rotation.zones().services().contains(name)
+                  || all.stream().anyMatch(snapshot::isInOwnZone))) {
+            names.add(name);
+          }
+        });
     return names;
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.docker;
 
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -97,6 +98,12 @@ record Container(
     return number > 0
         ? number
         : SIGNALS.getOrDefault(name.toUpperCase(Locale.ROOT).replaceFirst("^SIG", ""), SIGTERM);
+  }
+
+  /** Returns the network that the label names, without and with the prefix that Compose adds. */
+  List<String> labelledNetworks() {
+    String prefix = composeService.replaceFirst("/.*", "_");
+    return traefik.network().map(name -> List.of(name, prefix + name)).orElse(List.of());
   }
 
   /**

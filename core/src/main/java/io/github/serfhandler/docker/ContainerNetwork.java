@@ -17,11 +17,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * How other machines can reach the ports of a container. Immutable.
  *
+ * <p>Without published ports, clients may use the container's own address. The network that its
+ * label names takes precedence. Otherwise internal networks come last, and macvlan and ipvlan
+ * precede bridges. Among equals, such as the bridges "back" and "front", the name decides.
+ *
  * @param mode the network mode, such as {@code bridge}, {@code host} or {@code container:ID}
  * @param published the bindings of each published port
  * @param addresses the container's address in each of its networks, by network ID
- * @param routable the container's own address, if clients connect to that
- * @param isCheckable whether the host can connect, which by default macvlan and ipvlan prevent
+ * @param preferred the equally suitable networks by name, of which clients use the first; empty if
+ *     they do not connect to the container's own address
  * @param owner the name of the container that has the network, which others may share
  * @param requested the ports that Docker was asked to publish, such as {@code 80/tcp}
  */
@@ -29,15 +33,31 @@ record ContainerNetwork(
     String mode,
     Map<ContainerPort, List<Endpoint>> published,
     Map<String, InetAddress> addresses,
-    @Nullable InetAddress routable,
-    boolean isCheckable,
+    List<Attachment> preferred,
     String owner,
     Set<String> requested) {
   private static final String SHARED = "container:";
-  private static final Set<String> ROUTABLE_DRIVERS = Set.of("macvlan", "ipvlan");
 
   /** An address and a port. The address may be a wildcard. Immutable. */
   record Endpoint(InetAddress address, int port) {}
+
+  /**
+   * A network, and the container's address in it. Immutable.
+   *
+   * @param gatewayMode how Docker filters packets from other machines; empty before Docker 28
+   */
+  record Attachment(
+      String name, InetAddress address, String driver, boolean isInternal, String gatewayMode) {
+    boolean isBridge() {
+      return driver.equals("bridge");
+    }
+
+    /** Returns the position in the order of preference, which begins with the labelled names. */
+    int rank(List<String> labelled) {
+      int others = labelled.size() + (isInternal ? 2 : 0) + (isBridge() ? 1 : 0);
+      return labelled.contains(name) ? labelled.indexOf(name) : others;
+    }
+  }
 
   static ContainerNetwork parse(JsonValue container) {
     Map<ContainerPort, List<Endpoint>> published = new TreeMap<>();
@@ -61,8 +81,7 @@ record ContainerNetwork(
         mode,
         published,
         addresses,
-        null,
-        /* isCheckable= */ true,
+        List.of(),
         Fields.text(container, "Name").replace("/", ""),
         Fields.map(container, "HostConfig", "PortBindings").keySet());
   }
@@ -84,8 +103,9 @@ record ContainerNetwork(
    * Returns this network with the facts that need further requests.
    *
    * @param areBridgesRouted whether clients can reach the addresses on Docker's bridges
+   * @param labelled see {@link Container#labelledNetworks}
    */
-  ContainerNetwork completed(DockerEngine engine, boolean areBridgesRouted)
+  ContainerNetwork completed(DockerEngine engine, boolean areBridgesRouted, List<String> labelled)
       throws IOException, InterruptedException {
     ContainerNetwork own =
         mode.startsWith(SHARED)
@@ -94,20 +114,28 @@ record ContainerNetwork(
     if (!own.published.isEmpty()) {
       return own;
     }
-    ContainerNetwork result = own;
+    List<Attachment> usable = new ArrayList<>();
     for (Map.Entry<String, InetAddress> network : own.addresses.entrySet()) {
-      String driver = engine.networkDriver(network.getKey());
-      if (ROUTABLE_DRIVERS.contains(driver)) {
-        return own.routableAt(network.getValue(), /* isCheckable= */ false);
-      } else if (areBridgesRouted && driver.equals("bridge") && result.routable == null) {
-        result = own.routableAt(network.getValue(), /* isCheckable= */ true);
-      }
+      engine
+          .attachment(network.getKey(), network.getValue())
+          .filter(one -> one.isBridge() ? areBridgesRouted : one.driver.matches("macvlan|ipvlan"))
+          .ifPresent(usable::add);
     }
-    return result;
+    int best = usable.stream().mapToInt(one -> one.rank(labelled)).min().orElse(0);
+    usable.removeIf(one -> one.rank(labelled) > best);
+    usable.sort(Comparator.comparing(Attachment::name));
+    return new ContainerNetwork(
+        own.mode, own.published, own.addresses, List.copyOf(usable), own.owner, own.requested);
   }
 
-  private ContainerNetwork routableAt(InetAddress address, boolean isCheckable) {
-    return new ContainerNetwork(mode, published, addresses, address, isCheckable, owner, requested);
+  /** Returns the container's own address, if clients connect to that. */
+  @Nullable InetAddress routable() {
+    return preferred.isEmpty() ? null : preferred.get(0).address;
+  }
+
+  /** Returns whether the host can connect, which by default macvlan and ipvlan prevent. */
+  boolean isCheckable() {
+    return preferred.isEmpty() || preferred.get(0).isBridge();
   }
 
   /**
@@ -116,6 +144,7 @@ record ContainerNetwork(
    * @param node the address of this node
    */
   Optional<Endpoint> endpoint(ContainerPort port, InetAddress node) {
+    InetAddress routable = routable();
     if (routable != null || mode.equals("host")) {
       return Optional.of(new Endpoint(routable == null ? node : routable, port.number()));
     }

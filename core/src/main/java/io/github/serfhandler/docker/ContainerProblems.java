@@ -1,13 +1,16 @@
 package io.github.serfhandler.docker;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.docker.ContainerNetwork.Attachment;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,41 +36,75 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
     container
         .services()
         .checkOfOtherPort(registeredPorts)
-        .map(
-            key ->
-                label("has a check that is ignored")
-                    .because(quote(key) + " names a port that is not registered as a service")
-                    .fix("to check a port other than the service's, use Docker's HEALTHCHECK"))
+        .map(key ->
+            label("has a check that is ignored")
+                .because(quote(key) + " names a port that is not registered as a service")
+                .fix("to check a port other than the service's, use Docker's HEALTHCHECK"))
         .ifPresent(found::add);
     container.services().unsupportedChecks().stream()
         .findFirst()
-        .map(
-            key ->
-                label("has a check that is ignored")
-                    .because(SafeText.quote(key) + " is not supported")
-                    .fix("use Docker's HEALTHCHECK, or SERVICE_CHECK_HTTP"))
+        .map(key ->
+            label("has a check that is ignored")
+                .because(SafeText.quote(key) + " is not supported")
+                .fix("use Docker's HEALTHCHECK, or SERVICE_CHECK_HTTP"))
         .ifPresent(found::add);
     container
         .traefik()
         .unusedLabel()
-        .map(
-            key ->
-                label("is not exposed to Traefik")
-                    .because("it has the label " + quote(key) + ", but not traefik.enable=true")
-                    .fix("add traefik.enable=true, or traefik.enable=false to ignore the labels"))
+        .map(key ->
+            label("is not exposed to Traefik")
+                .because("it has the label " + quote(key) + ", but not traefik.enable=true")
+                .fix("add traefik.enable=true, or traefik.enable=false to ignore the labels"))
         .ifPresent(found::add);
     if (traefik != null) {
       container.traefik().localHosts().forEach((key, host) -> found.add(localHost(key, host)));
       traefik.unlinkedRouters().stream()
           .findFirst()
-          .map(
-              router ->
-                  label("has a router without a service")
-                      .because("it defines several services")
-                      .fix("name one in the label " + quote(router + ".service")))
+          .map(router ->
+              label("has a router without a service")
+                  .because("it defines several services")
+                  .fix("name one in the label " + quote(router + ".service")))
           .ifPresent(found::add);
     }
     return found;
+  }
+
+  /** Explains why clients may need the container's address in another network. */
+  Optional<Problem> uncertainNetwork() {
+    List<String> names = network.preferred().stream().map(Attachment::name).toList();
+    List<String> labelled = container.labelledNetworks();
+    if (labelled.isEmpty() ? names.size() == 1 : labelled.contains(names.get(0))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        of(
+                names.size() == 1 ? Severity.NOTE : Severity.WARNING,
+                ProblemCode.CONTAINER_LABEL_INVALID,
+                "is registered on the network " + quote(names.get(0)) + ", which may be wrong")
+            .because(
+                labelled.isEmpty()
+                    ? "its networks " + Names.of(names) + " are equally suitable"
+                    : "it has no usable address on the network " + quote(labelled.get(0)))
+            .fix("name the network that clients can reach in the label traefik.docker.network"));
+  }
+
+  /** Explains that Docker blocks direct routing. It is a note, because all clients may be local. */
+  Optional<Problem> blockedNetwork() {
+    Attachment used = network.preferred().get(0);
+    boolean isBlocked =
+        used.gatewayMode().equals("nat")
+            || (used.gatewayMode().equals("routed") && network.requested().isEmpty());
+    if (!isBlocked || !used.isBridge() || used.isInternal()) {
+      return Optional.empty();
+    }
+    String summary = "other machines cannot reach unpublished ports on the network " + used.name();
+    String publishing = used.gatewayMode().equals("routed") ? " with -p 0.0.0.0::PORT" : "";
+    return Optional.of(
+        Problem.of(Severity.NOTE, ProblemCode.CONTAINER_UNREACHABLE, summary)
+            .because("Docker 28 and later block direct routing to unpublished ports")
+            .fix(
+                "if clients run there, publish the ports%s, or use a network that is created with -o %s=nat-unprotected"
+                    .formatted(publishing, DockerEngine.gatewayOption(used.address()))));
   }
 
   private Problem localHost(String key, String host) {
@@ -144,7 +181,7 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
           .formatted(network.owner());
     } else if (network.mode().equals("none")
         || network.requested().contains(port + (port.isUdp() ? "" : "/tcp"))) {
-      return "connect it to a network that is not internal; Docker publishes no ports without one";
+      return "connect it to a network that is not internal; Docker publishes no ports without one; with the gateway mode routed, use -p 0.0.0.0::PORT, and set docker.container_addresses: on";
     }
     String direct =
         network.published().isEmpty()

@@ -48,7 +48,7 @@ final class ContainerRegistry {
   }
 
   List<Problem> problems() {
-    return entries.values().stream().flatMap(entry -> entry.problems.stream()).toList();
+    return entries.values().stream().flatMap(entry -> entry.problems.stream()).distinct().toList();
   }
 
   /** Applies the result of inspecting a running container. */

@@ -169,10 +169,9 @@ final class ContainerRuns {
 
   /** Notes that all containers except these have ended. */
   void listed(Set<String> running) {
-    runs.forEach(
-        (id, run) ->
-            run.ended =
-                running.contains(id) || run.ended != 0 ? run.ended : scheduler.clock().millis());
+    runs.forEach((id, run) ->
+        run.ended =
+            running.contains(id) || run.ended != 0 ? run.ended : scheduler.clock().millis());
   }
 
   /** Returns the IDs of the containers that have crashed, and have not been removed or started. */

@@ -39,7 +39,7 @@ final class ContainerServices {
   private static final String ENABLE = "traefik.enable";
 
   /** The node on which the containers run. Immutable. */
-  record Host(String name, InetAddress address, Set<String> products) {
+  record Host(String name, InetAddress address, Set<String> products, boolean hasPeers) {
     /** Returns the beginning of the IDs of a container's services. */
     String idPrefix(String container) {
       return name + ":" + container + ":";
@@ -134,18 +134,17 @@ final class ContainerServices {
       ports.addAll(routed.ports());
       ports.removeAll(
           routed.unreachable.keySet().stream().filter(port -> !port.equals(NONE)).toList());
-      routed.unreachable.forEach(
-          (port, label) ->
-              problems.add(
-                  explain.unreachable(
-                      routed.isRequired(port) || named.contains(port)
-                          ? Severity.WARNING
-                          : Severity.NOTE,
-                      port,
-                      label.isEmpty()
-                          ? "Traefik uses the lowest port unless the label loadbalancer.server.port names another"
-                          : label,
-                      routed.mayOnlyRedirect(port))));
+      routed.unreachable.forEach((port, label) ->
+          problems.add(
+              explain.unreachable(
+                  routed.isRequired(port) || named.contains(port)
+                      ? Severity.WARNING
+                      : Severity.NOTE,
+                  port,
+                  label.isEmpty()
+                      ? "Traefik uses the lowest port unless the label loadbalancer.server.port names another"
+                      : label,
+                  routed.mayOnlyRedirect(port))));
     }
     if (ports.stream().mapToInt(port -> names(port).size()).sum() > MAX_SERVICES) {
       throw new LabelException(
@@ -182,6 +181,10 @@ final class ContainerServices {
     }
     Set<Integer> numbers = ports.stream().map(ContainerPort::number).collect(Collectors.toSet());
     problems.addAll(explain.ineffectiveLabels(routed, numbers));
+    if (network.routable() != null && services.stream().anyMatch(one -> one.port() > 0)) {
+      explain.uncertainNetwork().ifPresent(problems::add);
+      explain.blockedNetwork().filter(unused -> host.hasPeers()).ifPresent(problems::add);
+    }
   }
 
   private boolean isReachable(ContainerPort port) {

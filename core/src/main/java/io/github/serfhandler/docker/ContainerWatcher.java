@@ -11,6 +11,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -155,7 +156,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     InetAddress address = next.node(self).map(Node::addr).orElse(null);
     Optional<Set<String>> products = registrar.ownProducts();
     if (address != null && products.isPresent()) {
-      runOn(new Host(self, address, products.get()));
+      runOn(new Host(self, address, products.get(), next.catalog().nodes().size() > 1));
     }
   }
 
@@ -319,8 +320,10 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
       Container container = inspector.interruptibly(() -> engine.container(id)).orElse(null);
       ContainerNetwork network =
           container != null && container.isRunning() && container.asksForRegistration()
-              ? inspector.interruptibly(
-                  () -> container.network().completed(engine, areBridgesRouted))
+              ? inspector.interruptibly(() ->
+                  container
+                      .network()
+                      .completed(engine, areBridgesRouted, container.labelledNetworks()))
               : null;
       synchronized (this) {
         failures.remove(id);
@@ -355,7 +358,6 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
 
   /** Returns the problems with Docker and with single containers. */
   public synchronized List<Problem> problems() {
-    results.track();
     List<Problem> problems = new ArrayList<>(registry.problems());
     problems.addAll(runs.problems());
     String failure = streamFailure.isEmpty() ? listFailure : streamFailure;
@@ -373,6 +375,10 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
               .naming(name));
     }
     return problems;
+  }
+
+  public Input problemChanges() {
+    return results;
   }
 
   private Problem unreachable(String reason) {

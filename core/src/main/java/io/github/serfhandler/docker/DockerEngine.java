@@ -3,6 +3,7 @@ package io.github.serfhandler.docker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.docker.ContainerNetwork.Attachment;
 import io.github.serfhandler.http.BlockingHttpClient;
 import io.github.serfhandler.http.ClientResponse;
 import io.github.serfhandler.json.JsonException;
@@ -13,6 +14,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -39,6 +42,7 @@ final class DockerEngine {
   /** The newest API version that this client is written for. Docker 29.0 accepts no older one. */
   private static final int NEWEST_MINOR_VERSION = 44;
 
+  private static final int DOCKER_28_MINOR_VERSION = 48;
   private static final int MAX_LIST_BYTES = 8 << 20;
   private static final int MAX_OBJECT_BYTES = 2 << 20;
   private static final int MAX_HEAD_BYTES = 16 * 1024;
@@ -57,6 +61,7 @@ final class DockerEngine {
   private volatile String prefix = "";
 
   private volatile boolean isPodman;
+  private volatile boolean blocksDirectRouting;
 
   DockerEngine(Path socket, Duration timeout) {
     this.socket = UnixDomainSocketAddress.of(socket);
@@ -71,7 +76,9 @@ final class DockerEngine {
       throw new IOException("the response to /_ping names no Docker API version");
     }
     isPodman = ping.head().contains("\nLibpod-");
-    prefix = "/v1." + Math.min(NEWEST_MINOR_VERSION, Integer.parseInt(version.group(1)));
+    int minor = Integer.parseInt(version.group(1));
+    blocksDirectRouting = !isPodman && minor >= DOCKER_28_MINOR_VERSION;
+    prefix = "/v1." + Math.min(NEWEST_MINOR_VERSION, minor);
   }
 
   /** Returns the names of the running containers by their IDs. */
@@ -100,10 +107,25 @@ final class DockerEngine {
     return read("/containers/" + checked(id) + "/json", MAX_OBJECT_BYTES, Container::parse);
   }
 
-  /** Returns the driver of a network, such as {@code bridge}; empty if it no longer exists. */
-  String networkDriver(String id) throws IOException, InterruptedException {
-    return read("/networks/" + checked(id), MAX_OBJECT_BYTES, json -> Fields.text(json, "Driver"))
-        .orElse("");
+  /** Returns the network in which a container has an address; empty if it no longer exists. */
+  Optional<Attachment> attachment(String id, InetAddress address)
+      throws IOException, InterruptedException {
+    return read("/networks/" + checked(id), MAX_OBJECT_BYTES, json -> attachment(json, address));
+  }
+
+  private Attachment attachment(JsonValue network, InetAddress address) {
+    String mode = Fields.text(network, "Options", gatewayOption(address));
+    return new Attachment(
+        Fields.text(network, "Name"),
+        address,
+        Fields.text(network, "Driver"),
+        Fields.isTrue(network, "Internal"),
+        blocksDirectRouting ? (mode.isEmpty() ? "nat" : mode) : "");
+  }
+
+  /** Returns the option of a bridge that has the gateway mode for an address. */
+  static String gatewayOption(InetAddress address) {
+    return "com.docker.network.bridge.gateway_mode_ipv" + (address instanceof Inet4Address ? 4 : 6);
   }
 
   private static String checked(String id) throws IOException {

@@ -73,13 +73,20 @@ record TraefikLabels(List<String> tags) {
     return tags.contains(TraefikTags.ENABLE);
   }
 
+  /** Returns the value of {@code traefik.docker.network}. */
+  Optional<String> network() {
+    return tags.stream()
+        .filter(tag -> keyOf(tag).equals("traefik.docker.network") && !valueOf(tag).isEmpty())
+        .map(TraefikLabels::valueOf)
+        .findFirst();
+  }
+
   /** Returns a label that has no effect, because the container has neither opted in nor out. */
   Optional<String> unusedLabel() {
     boolean isDisabled =
         tags.stream()
-            .anyMatch(
-                tag ->
-                    keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)false|f|0"));
+            .anyMatch(tag ->
+                keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)false|f|0"));
     return isEnabled() || isDisabled
         ? Optional.empty()
         : new TraefikTags(tags).options().map(TraefikTag::key).findFirst();

@@ -1,6 +1,5 @@
 package io.github.serfhandler.exec;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends heartbeats to systemd's watchdog. Each one also reports that the daemon is ready, so a lost
- * one cannot leave the unit starting. Thread-safe.
+ * one cannot leave the unit starting. One thread sends, and any thread may close.
  *
  * <p>Java 17 cannot send to a Unix datagram socket, so a long-running {@code logger} of util-linux
  * sends one datagram for each line that this class writes to it. Its syslog tag holds the
@@ -37,8 +36,8 @@ public final class HeartbeatSender implements AutoCloseable {
   private final String socket;
   private final String timeout;
 
-  @GuardedBy("this")
-  private @Nullable Process logger;
+  private volatile @Nullable Process logger;
+  private volatile boolean isClosed;
 
   /**
    * Creates a sender that has started no process yet.
@@ -52,13 +51,14 @@ public final class HeartbeatSender implements AutoCloseable {
   }
 
   /** Sends a heartbeat without blocking; returns false if {@link #connectAndSend} is needed. */
-  public synchronized boolean trySend() {
-    if (logger == null || !logger.isAlive()) {
+  public boolean trySend() {
+    Process running = logger;
+    if (running == null || !running.isAlive()) {
       return false;
     }
     try {
-      logger.getOutputStream().write(new byte[] {'1', '\n'});
-      logger.getOutputStream().flush();
+      running.getOutputStream().write(new byte[] {'1', '\n'});
+      running.getOutputStream().flush();
       return true;
     } catch (IOException e) {
       return false;
@@ -66,7 +66,7 @@ public final class HeartbeatSender implements AutoCloseable {
   }
 
   /** Starts a process that sends a heartbeat, and returns the reason if that fails. */
-  public synchronized Optional<String> connectAndSend() throws InterruptedException {
+  public Optional<String> connectAndSend() throws InterruptedException {
     // On a busy machine, logger may fail later than this method waits. Trust only the first one.
     boolean isFirst = logger == null;
     if (startLogger() && isFirst) {
@@ -82,7 +82,6 @@ public final class HeartbeatSender implements AutoCloseable {
     return result.succeeded() || trySend() ? Optional.empty() : Optional.of(result.reason(notify));
   }
 
-  @GuardedBy("this")
   private boolean startLogger() throws InterruptedException {
     if (!socket.startsWith("/")) {
       return false;
@@ -97,6 +96,9 @@ public final class HeartbeatSender implements AutoCloseable {
     try {
       Process started = builder.start();
       logger = started;
+      if (isClosed) {
+        started.destroy();
+      }
       return trySend() && !started.waitFor(CONNECT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (IOException e) {
       return false;
@@ -109,9 +111,8 @@ public final class HeartbeatSender implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    if (logger != null) {
-      logger.destroy();
-    }
+  public void close() {
+    isClosed = true;
+    Optional.ofNullable(logger).ifPresent(Process::destroy);
   }
 }

@@ -123,10 +123,9 @@ public record Program(
     String word = isWord ? path : "'" + path.replace("'", "'\\''") + "'";
     return IN_SCRIPT
         .matcher(script)
-        .replaceAll(
-            found ->
-                Matcher.quoteReplacement(
-                    found.group().matches("['\"]?\\{}['\"]?") ? word : found.group()));
+        .replaceAll(found ->
+            Matcher.quoteReplacement(
+                found.group().matches("['\"]?\\{}['\"]?") ? word : found.group()));
   }
 
   /** Returns whether the arguments have the form {@code sh -c SCRIPT}, with any shell. */

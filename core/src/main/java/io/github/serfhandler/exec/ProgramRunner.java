@@ -2,6 +2,7 @@ package io.github.serfhandler.exec;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Locks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -283,6 +284,7 @@ public class ProgramRunner {
   }
 
   private static ProcessBuilder builder(Program program) {
+    Locks.checkNoneHeld("run a program");
     ProcessBuilder builder = new ProcessBuilder(program.argv()).redirectErrorStream(true);
     program
         .directory()

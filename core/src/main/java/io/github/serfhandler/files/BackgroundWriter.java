@@ -125,18 +125,17 @@ public final class BackgroundWriter implements AutoCloseable {
 
   /** Writes on the calling thread, after any write in progress. */
   public void flush() {
-    exclusively(
-        () -> {
-          long number;
-          synchronized (this) {
-            number = requested;
-          }
-          write.run();
-          synchronized (this) {
-            written = number;
-            notifyAll();
-          }
-        });
+    exclusively(() -> {
+      long number;
+      synchronized (this) {
+        number = requested;
+      }
+      write.run();
+      synchronized (this) {
+        written = number;
+        notifyAll();
+      }
+    });
   }
 
   /** Runs a task on the calling thread while no write is in progress. */

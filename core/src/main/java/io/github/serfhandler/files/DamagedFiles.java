@@ -50,7 +50,7 @@ public final class DamagedFiles {
         WriteBatch batch = store.batch();
         copies(folder)
             .filter(old -> original(old).equals(flat))
-            .sorted(Comparator.comparing(File::lastModified).reversed())
+            .sorted(Comparator.comparingLong(File::lastModified).reversed())
             .skip(MAX_COPIES - 1)
             .forEach(old -> batch.remove(old.toPath()));
         batch.write(copy, ByteBuffer.wrap(bytes), FileAccess.AS_IT_IS, FileStore.access(file));

@@ -19,8 +19,11 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -38,6 +41,18 @@ public final class Directories {
       Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
 
   private Directories() {}
+
+  /** Loaded only if it is needed. Opening many files takes one thread, which then ends. */
+  private static final class Openers {
+    static final Executor THREADS =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            200,
+            TimeUnit.MILLISECONDS,
+            new SynchronousQueue<>(),
+            DaemonThreads.named("open-file"));
+  }
 
   /**
    * Creates a directory and any missing parents. A directory that root creates inside another
@@ -154,9 +169,8 @@ public final class Directories {
   static FileChannel openWithTimeout(Path file, Set<OpenOption> options, Duration timeout)
       throws IOException {
     FutureTask<FileChannel> opened = new FutureTask<>(() -> openHeld(file, options));
-    Thread thread = DaemonThreads.create("open-file", opened);
     try {
-      thread.start();
+      Openers.THREADS.execute(opened);
     } catch (OutOfMemoryError e) {
       throw FileStat.problem(file, "cannot start a thread to open it: " + e.getMessage());
     }

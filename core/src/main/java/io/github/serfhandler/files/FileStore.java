@@ -4,6 +4,7 @@ import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.util.Content;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and atomically writes whole files on a POSIX system. Thread-safe, and safe when other
@@ -101,13 +103,22 @@ public final class FileStore {
   }
 
   /** Makes a file durable that was written with {@link #writeUnsynced}. */
-  @SuppressWarnings("try") // The body does not reference the access.
   void sync(Path file) {
+    syncContent(file);
+    try {
+      Directories.sync(SafePath.parent(file.toAbsolutePath()));
+    } catch (IOException e) {
+      throw new StoreException(StoreException.CANNOT_WRITE, file, e);
+    }
+  }
+
+  /** Makes the content of a file durable, but not its directory entry. */
+  @SuppressWarnings("try") // The body does not reference the access.
+  void syncContent(Path file) {
     try (DiskAccess access = DiskAccess.beginSync(file);
         FileChannel channel =
             Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
       channel.force(true);
-      Directories.sync(SafePath.parent(file.toAbsolutePath()));
     } catch (IOException e) {
       throw new StoreException(StoreException.CANNOT_WRITE, file, e);
     }
@@ -124,6 +135,14 @@ public final class FileStore {
     try {
       directories.sync(directory);
       unsynced.remove(directory);
+    } catch (ClosedByInterruptException e) {
+      // Later writes rely on this sync, so the interrupt is deferred.
+      boolean unused = Thread.interrupted();
+      try {
+        syncDirectory(directory);
+      } finally {
+        Thread.currentThread().interrupt();
+      }
     } catch (IOException e) {
       if (StoreException.isDiskFault(e)) {
         unsynced.add(directory);
@@ -165,16 +184,22 @@ public final class FileStore {
   }
 
   /** Like {@link #stage(Path, ByteBuffer, StagedFile.Options)}, for content of any size. */
-  @SuppressWarnings("try") // The body does not reference the access.
   public Optional<StagedFile> stage(Path file, Content content, StagedFile.Options options) {
+    return stage(file, content, options, null);
+  }
+
+  /** Stages a file in a directory of the caller, if there is one. */
+  @SuppressWarnings("try") // The body does not reference the access.
+  Optional<StagedFile> stage(
+      Path file, Content content, StagedFile.Options options, @Nullable PrivateDirectory given) {
     try (DiskAccess access = DiskAccess.begin(file)) {
-      SafePath target = target(file);
-      Optional<FileStat> existing = FileStat.of(target.file());
+      SafePath target = SafePath.of(file);
+      Optional<FileStat> existing = prepare(file, target);
       return existing.isPresent()
               && FileContents.equal(target, content)
               && options.access().isSet(target.file())
           ? Optional.empty()
-          : Optional.of(new StagedFile(this, file, target, existing, content, options));
+          : Optional.of(new StagedFile(this, file, target, existing, content, options, given));
     } catch (IOException e) {
       throw new StoreException(StoreException.CANNOT_WRITE, file, e);
     }
@@ -192,9 +217,10 @@ public final class FileStore {
         .orElseThrow(() -> new IllegalStateException(name + " exists"));
   }
 
-  /** Resolves the path of a file that is about to be written, and creates missing directories. */
-  private static SafePath target(Path file) throws IOException {
-    SafePath target = SafePath.of(file);
+  /**
+   * Creates the missing directories of a file that is about to be written, and returns its state.
+   */
+  private static Optional<FileStat> prepare(Path file, SafePath target) throws IOException {
     Optional<FileStat> existing = FileStat.of(target.file());
     if (existing.isEmpty()) {
       Directories.make(target.parent());
@@ -203,7 +229,7 @@ public final class FileStore {
     } else if (!existing.get().isRegular()) {
       throw FileStat.problem(file, "it is a device, pipe or socket; specify a regular file");
     }
-    return target;
+    return existing;
   }
 
   /**
@@ -225,7 +251,7 @@ public final class FileStore {
    */
   public void prepare(Path file) {
     try {
-      SafePath unused = target(file);
+      Optional<FileStat> unused = prepare(file, SafePath.of(file));
     } catch (IOException e) {
       throw new StoreException(StoreException.CANNOT_WRITE, file, e);
     }

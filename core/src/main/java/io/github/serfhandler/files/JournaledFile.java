@@ -198,8 +198,9 @@ public final class JournaledFile {
         FileChannel channel =
             Directories.open(SafePath.ofEntry(journal), Set.of(StandardOpenOption.WRITE))) {
       try {
+        channel.position(journalBytes);
         while (bytes.hasRemaining()) {
-          int unused = channel.write(bytes, journalBytes + bytes.position());
+          int unused = channel.write(bytes);
         }
         channel.force(/* metaData= */ false);
       } catch (IOException e) {

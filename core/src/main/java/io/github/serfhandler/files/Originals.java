@@ -14,10 +14,10 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Backs up files that serf-handler did not write, before it replaces them for the first time. A
@@ -37,7 +37,7 @@ public final class Originals {
 
   private final FileStore store;
   private final Path list;
-  private final Set<Path> written = new HashSet<>();
+  private final Set<Path> written = ConcurrentHashMap.newKeySet();
 
   Originals(FileStore store, Path ownFolder) {
     this.store = store;
@@ -64,7 +64,7 @@ public final class Originals {
    * @param replaces whether the file will get a new inode, so that a hard link suffices as the
    *     backup
    */
-  public synchronized void keep(Path target, boolean replaces) {
+  public void keep(Path target, boolean replaces) {
     try {
       // The state directory was deleted, so rebuild the list.
       if (!written.isEmpty() && Files.notExists(list)) {
@@ -102,7 +102,7 @@ public final class Originals {
    * foreign file. Formats that support comments must contain serf-handler's marker; files in other
    * formats are assumed to be serf-handler's.
    */
-  public synchronized void adopt(FileSpec spec) {
+  public void adopt(FileSpec spec) {
     try {
       Path file = SafePath.of(spec.path()).file();
       if (!spec.isBlock()
@@ -126,8 +126,7 @@ public final class Originals {
    * @param reason why the file is obsolete
    * @param inPlace whether the file must keep its inode
    */
-  public synchronized boolean remove(
-      Path target, String reason, boolean inPlace, WriteBatch batch) {
+  public boolean remove(Path target, String reason, boolean inPlace, WriteBatch batch) {
     try {
       Path file = SafePath.of(target).file();
       Optional<FileStat> existing = FileStat.of(file);

@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class PrivateDirectory implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
+  /** The kernel reuses the lowest free number, so trying this one first usually saves a search. */
+  private static volatile @Nullable Path lastDescriptor;
+
   private final Path path;
 
   /** A path to this directory that other users cannot redirect. */
@@ -44,6 +47,7 @@ final class PrivateDirectory implements AutoCloseable {
 
   private final @Nullable DirectoryStream<Path> open;
   private final FileStat parent;
+  private int names;
 
   private PrivateDirectory(
       Path path, Path pinnedPath, @Nullable DirectoryStream<Path> open, FileStat parent) {
@@ -80,13 +84,40 @@ final class PrivateDirectory implements AutoCloseable {
 
   /** Removes a private directory that a crashed process left behind, including its files. */
   static void remove(Path path) throws IOException {
-    try (PrivateDirectory left = open(path, true);
+    open(path, true).release(/* removes= */ true);
+  }
+
+  /** Stops using the directory, and either keeps it or removes it with its files. */
+  void release(boolean removes) throws IOException {
+    if (!removes) {
+      if (open != null) {
+        open.close();
+      }
+      return;
+    }
+    try (PrivateDirectory left = this;
         DirectoryStream<Path> files =
             Files.newDirectoryStream(left.pinnedPath, TempFiles.PREFIX + "*")) {
       for (Path file : files) {
         Files.deleteIfExists(file);
       }
     }
+  }
+
+  Path name() {
+    return Objects.requireNonNull(path.getFileName());
+  }
+
+  /** Gives the directory to the user who owns its files. No file may be added afterwards. */
+  void handOver() {
+    inheritedOwner()
+        .ifPresent(owner -> {
+          try {
+            Files.setAttribute(pinnedPath, "unix:uid", owner.uid());
+          } catch (IOException e) {
+            throw new StoreException(StoreException.CANNOT_WRITE, path, e);
+          }
+        });
   }
 
   private static PrivateDirectory open(Path path, boolean shared) throws IOException {
@@ -130,20 +161,30 @@ final class PrivateDirectory implements AutoCloseable {
    */
   static Path descriptor(Path path, SecureDirectoryStream<Path> open) throws IOException {
     Object key = open.getFileAttributeView(BasicFileAttributeView.class).readAttributes().fileKey();
+    Path likely = lastDescriptor;
+    if (likely != null && refersTo(likely, path, key)) {
+      return likely;
+    }
     try (DirectoryStream<Path> all = Files.newDirectoryStream(DESCRIPTORS)) {
       for (Path descriptor : all) {
-        try {
-          if (Files.readSymbolicLink(descriptor).equals(path)
-              && Objects.equals(
-                  key, Files.readAttributes(descriptor, BasicFileAttributes.class).fileKey())) {
-            return descriptor;
-          }
-        } catch (NoSuchFileException e) {
-          // Another thread closed it.
+        if (refersTo(descriptor, path, key)) {
+          lastDescriptor = descriptor;
+          return descriptor;
         }
       }
     }
     throw replaced(path);
+  }
+
+  private static boolean refersTo(Path descriptor, Path path, @Nullable Object key)
+      throws IOException {
+    try {
+      return Files.readSymbolicLink(descriptor).equals(path)
+          && Objects.equals(
+              key, Files.readAttributes(descriptor, BasicFileAttributes.class).fileKey());
+    } catch (NoSuchFileException e) {
+      return false; // Another thread closed it.
+    }
   }
 
   private static FileSystemException replaced(Path directory) {
@@ -167,7 +208,8 @@ final class PrivateDirectory implements AutoCloseable {
 
   /** Returns an unused path in this directory. */
   Path newName() throws IOException {
-    return pinnedPath.resolve(randomName());
+    boolean isOwn = !name().toString().equals(TempFiles.PREFIX); // See itself().
+    return pinnedPath.resolve(isOwn ? TempFiles.PREFIX + names++ + TempFiles.SUFFIX : randomName());
   }
 
   /** Returns the path of an entry in the target's directory. */

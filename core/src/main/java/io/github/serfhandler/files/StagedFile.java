@@ -98,6 +98,8 @@ public final class StagedFile implements AutoCloseable {
    * @param named the path as the caller gave it
    * @param target the resolved path
    * @param existing the attributes of the existing file
+   * @param given a directory for the temporary file, which the caller removes instead of closing
+   *     this object; null for none
    */
   StagedFile(
       FileStore store,
@@ -105,7 +107,8 @@ public final class StagedFile implements AutoCloseable {
       SafePath target,
       Optional<FileStat> existing,
       Content content,
-      Options options)
+      Options options,
+      @Nullable PrivateDirectory given)
       throws IOException {
     this.store = store;
     this.named = named;
@@ -129,17 +132,20 @@ public final class StagedFile implements AutoCloseable {
             && Files.isWritable(target.file());
     this.replaces = !overwrites && !isClosed;
     if (replaces || options.checked) {
-      fill(isClosed ? SafePath.of(Path.of(System.getProperty("java.io.tmpdir"))) : parent);
+      fill(isClosed ? SafePath.of(Path.of(System.getProperty("java.io.tmpdir"))) : parent, given);
     }
   }
 
-  private void fill(SafePath parent) throws IOException {
+  private void fill(SafePath parent, @Nullable PrivateDirectory given) throws IOException {
     store.temps().sweep(parent.file());
     boolean keepsAccess = options.access.isAsItIs();
     // A copy of the old file has the old permissions, which might let other users read the new
     // content.
     boolean isHidden = parent.shared() || (existing.isPresent() && !keepsAccess);
-    PrivateDirectory own = isHidden ? PrivateDirectory.in(parent) : PrivateDirectory.itself(parent);
+    PrivateDirectory own =
+        given != null
+            ? given
+            : isHidden ? PrivateDirectory.in(parent) : PrivateDirectory.itself(parent);
     directory = own;
     temp = own.newName();
     try {
@@ -151,6 +157,8 @@ public final class StagedFile implements AutoCloseable {
         for (ByteBuffer part : content) {
           FileContents.write(channel, part);
         }
+        // Emptying the copy first would make ext4 write it to the disk when it is closed.
+        channel.truncate(content.length());
         if (beside) {
           setAccess(own);
         }
@@ -168,7 +176,9 @@ public final class StagedFile implements AutoCloseable {
       }
     } catch (IOException e) {
       TempFiles.delete(temp, e);
-      own.close();
+      if (given == null) {
+        own.close();
+      }
       throw e;
     }
   }
@@ -191,16 +201,14 @@ public final class StagedFile implements AutoCloseable {
         Files.setAttribute(temp, "unix:mode", mode | 0200, LinkOption.NOFOLLOW_LINKS);
       }
       Path unused = Files.setLastModifiedTime(temp, FileTime.from(Instant.now()));
-    } else {
-      boolean isPrivate =
-          options.secret || inheritedAttributes.isPresent() || !options.access.isAsItIs();
-      Path unused = Files.createFile(temp, isPrivate ? PRIVATE : BY_UMASK);
+      return FileChannel.open(temp, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
     }
+    boolean isPrivate =
+        options.secret || inheritedAttributes.isPresent() || !options.access.isAsItIs();
     return FileChannel.open(
         temp,
-        StandardOpenOption.WRITE,
-        StandardOpenOption.TRUNCATE_EXISTING,
-        LinkOption.NOFOLLOW_LINKS);
+        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+        isPrivate ? PRIVATE : BY_UMASK);
   }
 
   /**
@@ -316,6 +324,11 @@ public final class StagedFile implements AutoCloseable {
     } catch (IOException e) {
       throw new StoreException(StoreException.CANNOT_WRITE, named, e);
     }
+  }
+
+  /** Returns the name of the file that can replace the target; empty if it must be overwritten. */
+  Optional<Path> temporaryName() {
+    return replaces ? Optional.ofNullable(temp.getFileName()) : Optional.empty();
   }
 
   /**

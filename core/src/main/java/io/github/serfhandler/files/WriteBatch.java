@@ -95,6 +95,25 @@ public final class WriteBatch {
   }
 
   /**
+   * Replaces a file with another one, if that exists.
+   *
+   * @param source relative to the directory of the file
+   */
+  void replace(Path file, String source) {
+    try {
+      Path unused =
+          Directories.with(
+              file,
+              path ->
+                  Files.move(path.resolveSibling(source), path, StandardCopyOption.ATOMIC_MOVE));
+    } catch (NoSuchFileException e) {
+      // An earlier process has moved it.
+    } catch (IOException e) {
+      throw new StoreException(StoreException.CANNOT_WRITE, file, e);
+    }
+  }
+
+  /**
    * Syncs all changed directories, which makes the changes durable. Only one thread at a time may
    * call this.
    */

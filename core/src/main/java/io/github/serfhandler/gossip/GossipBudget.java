@@ -6,6 +6,7 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import java.time.Duration;
 import java.util.List;
@@ -76,8 +77,7 @@ public final class GossipBudget {
   /**
    * Includes failed members, so that a node's share does not grow when it loses sight of others.
    */
-  @GuardedBy("this")
-  private long members = 1;
+  private volatile long members = 1;
 
   /** When the next slot ends. It begins {@link #BURST_NANOS} earlier. */
   @GuardedBy("this")
@@ -127,13 +127,15 @@ public final class GossipBudget {
     }
   }
 
-  private synchronized void observe(AgentStats stats, long now) {
-    members = Math.max(1, stats.members() - Math.max(0, stats.left()));
+  private void observe(AgentStats stats, long now) {
+    long count = Math.max(1, stats.members() - Math.max(0, stats.left()));
+    members = count;
     long queued = recentlyQueued(stats, now);
     // Without another member, the queues are never sent and the score never falls.
-    boolean isAlone = members - Math.max(0, stats.failed()) <= 1;
-    hasLateProbes.set(!isAlone && stats.healthScore() > MAX_HEALTH_SCORE);
-    isOverloaded.set(hasLateProbes.get() || (!isAlone && queued > MAX_QUEUED));
+    boolean isAlone = count - Math.max(0, stats.failed()) <= 1;
+    boolean isLate = !isAlone && stats.healthScore() > MAX_HEALTH_SCORE;
+    hasLateProbes.set(isLate);
+    isOverloaded.set(isLate || (!isAlone && queued > MAX_QUEUED));
     readAt = now;
   }
 
@@ -141,8 +143,7 @@ public final class GossipBudget {
    * Estimates how many of the queued messages are from the last minute. Older ones show no
    * overload: they are from a time when this node was alone, or too large for a packet.
    */
-  @GuardedBy("this")
-  private long recentlyQueued(AgentStats stats, long now) {
+  private synchronized long recentlyQueued(AgentStats stats, long now) {
     long queued = stats.eventQueue() + stats.queryQueue() + stats.intentQueue();
     Sample current =
         new Sample(now, stats.eventTime() + stats.queryTime() + stats.memberTime(), queued);
@@ -210,5 +211,9 @@ public final class GossipBudget {
   /** Returns a warning during overload. All nodes use the same text, so that it is listed once. */
   public List<Problem> problems() {
     return isOverloaded.get() ? List.of(OVERLOADED) : List.of();
+  }
+
+  public Input problemChanges() {
+    return isOverloaded;
   }
 }

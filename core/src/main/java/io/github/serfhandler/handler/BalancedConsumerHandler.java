@@ -3,12 +3,7 @@ package io.github.serfhandler.handler;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.managed.ManagedFiles;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -77,31 +72,24 @@ public class BalancedConsumerHandler extends ConsumerHandler {
   protected void servicesChanged(View view) throws Exception {
     if (reload != null) {
       reload.reload(view);
-      boolean unused = Files.deleteIfExists(legacyMarker());
     }
   }
 
   @Override
-  boolean isPending() {
-    return super.isPending() || (reload != null && Files.exists(legacyMarker()));
+  boolean reactsToChanges() {
+    return reload != null || super.reactsToChanges();
   }
 
-  /** Returns the legacy marker file that exists while a reload is pending. */
-  private Path legacyMarker() {
-    String name = name().replaceAll("[^a-zA-Z0-9]", "_");
-    return node()
-        .confDir()
-        .resolve(StateFile.FOLDER)
-        .resolve("reload-" + name.substring(0, Math.min(name.length(), 60)));
+  /** A restart of the daemon is no reason to reload a program. */
+  @Override
+  boolean needsFirstCall() {
+    return super.needsFirstCall() && super.reactsToChanges();
   }
 
   @Override
   void passed(PassResult pass) throws Exception {
-    FileStore store =
-        new FileStore(
-            Clock.systemUTC(), warning -> node().log(System.Logger.Level.WARNING, warning));
     ManagedFiles.Result result =
-        ManagedFiles.updateOnce(files, store, node().confDir(), pass.snapshot());
+        ManagedFiles.updateOnce(files, store(node()), node().confDir(), pass.snapshot());
     List<String> failures = new ArrayList<>(result.failures());
     failures.addAll(result.warnings());
     if (!failures.isEmpty()) {

@@ -7,6 +7,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Purges;
@@ -171,7 +172,7 @@ public class ConfigHandler extends SerfHandler {
       throws InterruptedException {
     try {
       if (kind == ConfigEvent.DIGEST) {
-        node().replica().digestReceived(payload.bytes());
+        replica().digestReceived(payload.bytes());
         return null;
       }
       return switch (kind) {
@@ -188,6 +189,10 @@ public class ConfigHandler extends SerfHandler {
     }
   }
 
+  private LocalReplica replica() {
+    return LocalReplica.of(node().replica());
+  }
+
   private Payload reject(String what, RejectedException e) {
     rejected.incrementAndGet();
     String reason = SafeText.shorten(e.reason(), MAX_REASON);
@@ -199,7 +204,7 @@ public class ConfigHandler extends SerfHandler {
   private boolean isInterested(ConfigMessage message) {
     boolean isInterested =
         node().subscription().products().contains(message.product())
-            || node().replica().keeps(message.product());
+            || replica().keeps(message.product());
     if (!isInterested) {
       logAt(Level.DEBUG, "ignoring a message for the unrelated product " + message.product());
     }
@@ -214,12 +219,12 @@ public class ConfigHandler extends SerfHandler {
     if (!isInterested(ConfigMessage.parse(payload.bytes()))) {
       return null;
     }
-    byte[] answer = node().replica().answerBatch(payload.bytes(), node().self().name());
+    byte[] answer = replica().answerBatch(payload.bytes(), node().self().name());
     return answer.length == 0 ? null : Payload.of(answer);
   }
 
   private @Nullable Payload preview(ConfigMessage message) throws InterruptedException {
-    return isInterested(message) ? Payload.of(message.preview(node().replica()).payload()) : null;
+    return isInterested(message) ? Payload.of(message.preview(replica()).payload()) : null;
   }
 
   private @Nullable Payload update(ConfigEvent kind, ConfigMessage message, String origin)
@@ -235,8 +240,7 @@ public class ConfigHandler extends SerfHandler {
     if (kind == ConfigEvent.ANNOUNCED) {
       Announcement announcement = message.announcement();
       try {
-        node()
-            .replica()
+        replica()
             .announced(announcement)
             .ifPresent(result -> log(announcement.key(), announcement.version(), result));
         return null;
@@ -246,13 +250,16 @@ public class ConfigHandler extends SerfHandler {
     }
     Update update = kind == ConfigEvent.DELETED ? message.deletion() : message.update();
     if (message.isTentative()
-        && update.version().number() < NextVersion.of(node().replica(), update.key()).number()) {
+        && update.version().number() < NextVersion.of(replica(), update.key()).number()) {
       return null; // The sender asks for the version next, and chooses another number.
     }
     UpdateResult result;
     try {
-      result =
-          node().replica().received(update, message.isFromStore() ? Entry.STORE + origin : origin);
+      String from = message.isFromStore() ? Entry.STORE + origin : origin;
+      if (replica().awaitsSet(update, from)) {
+        return null;
+      }
+      result = replica().received(update, from);
     } catch (RejectedException e) {
       return reject(kind.wireName() + " " + update, e);
     }
@@ -266,7 +273,7 @@ public class ConfigHandler extends SerfHandler {
     if (!message.wantsEffects()) {
       return OK;
     }
-    String pending = node().replica().pending(update.key(), EFFECTS_TIMEOUT);
+    String pending = replica().pending(update.key(), EFFECTS_TIMEOUT);
     return pending.isEmpty()
         ? OK
         : Payload.ofText(ResponseToken.PENDING.write(SafeText.shorten(pending, MAX_REASON)));
@@ -277,7 +284,7 @@ public class ConfigHandler extends SerfHandler {
       throws InterruptedException {
     Duration timeout = message.wantsEffects() ? EFFECTS_TIMEOUT : Duration.ZERO;
     String pending =
-        node().replica().purges().apply(message.update(), origin, isInterested(message), timeout);
+        replica().purges().apply(message.update(), origin, isInterested(message), timeout);
     if (!message.wantsEffects()) {
       return message.wantsAnswer() && isInterested(message) ? OK : null;
     }
@@ -288,8 +295,8 @@ public class ConfigHandler extends SerfHandler {
   }
 
   private @Nullable Payload status(Payload payload) throws InterruptedException {
-    Set<String> products = node().replica().withKept(node().subscription().products());
-    Optional<byte[]> answer = node().replica().answerStatus(payload.text(), products);
+    Set<String> products = replica().withKept(node().subscription().products());
+    Optional<byte[]> answer = replica().answerStatus(payload.text(), products);
     return answer.isPresent() ? Payload.of(answer.get()) : null;
   }
 
@@ -300,7 +307,7 @@ public class ConfigHandler extends SerfHandler {
     }
     if (applied.changed()) {
       boolean isSudden =
-          applied.result() == UpdateResult.Result.APPLIED && node().replica().requiresRollout(key);
+          applied.result() == UpdateResult.Result.APPLIED && replica().requiresRollout(key);
       log(update + (isSudden ? " applied immediately, without a rolling update" : " applied"));
     } else {
       logAt(Level.DEBUG, update + " ignored, the stored version is " + applied.stored().number());

@@ -1,5 +1,8 @@
 package io.github.serfhandler.handler;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberEvent;
 import io.github.serfhandler.client.SerfException;
@@ -9,11 +12,15 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteResult;
+import io.github.serfhandler.render.JsonRenderer;
+import io.github.serfhandler.util.Utf8Buffer;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Arrays;
 import java.util.List;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * hold time of the mass-loss guard expires.
  */
 public class ConsumerHandler extends SerfHandler {
+  private static final int MAX_FINGERPRINT = 64;
+
   /** The last view for which {@link #servicesChanged} succeeded. */
   private @Nullable View handled;
 
@@ -37,13 +46,11 @@ public class ConsumerHandler extends SerfHandler {
   private List<String> failures = List.of();
 
   /**
-   * Called after the files were updated because the visible services changed. For the first event
-   * of a process, it is called only if a file was written or the previous call failed. Does nothing
-   * by default.
+   * Called with the current services at each start and reload of the daemon, and whenever they
+   * change. The files have been updated by then. Does nothing by default.
    *
-   * <p>The {@code event} command runs in a new process for each event. If another process, such as
-   * {@code members}, has already written the files, this method is not called. To reload a program
-   * reliably, use {@link BalancedConsumerHandler}.
+   * <p>The {@code event} command runs in a new process for each event. It calls this method if the
+   * services differ from those of the last successful call.
    *
    * @param view the services that the files list
    * @throws Exception on failure; the method is then called again at the next member event
@@ -88,24 +95,10 @@ public class ConsumerHandler extends SerfHandler {
       throw new HandlerException(String.valueOf(e.getMessage()), e);
     }
     View view = result.view();
-    // handled is null for the first event, so a forked process never compares views, which would
-    // cost 40 ms.
-    boolean changed =
-        handled == null ? !result.updated().isEmpty() || isPending() : !handled.equals(view);
-    try {
-      passed(result);
-      if (changed) {
-        handled = View.EMPTY; // This placeholder forces a retry if the call fails.
-        servicesChanged(view);
-        boolean unused = Files.deleteIfExists(marker(node()));
-      }
-    } catch (Exception | Error e) {
-      if (changed) {
-        repeatAfterRestart(node());
-      }
-      throw e;
+    passed(result);
+    if (reactsToChanges() && (handled == null || !handled.equals(view))) {
+      notify(view);
     }
-    handled = view;
     boolean isNew = !failures.containsAll(result.failures());
     failures = result.failures();
     if (isNew) {
@@ -113,27 +106,70 @@ public class ConsumerHandler extends SerfHandler {
     }
   }
 
-  /** Returns whether an earlier process has not finished {@link #servicesChanged}. */
-  boolean isPending() {
-    return Files.exists(marker(node()));
+  private void notify(View view) throws Exception {
+    byte[] fingerprint = fingerprint(view);
+    if (handled != null || needsFirstCall() || !Arrays.equals(fingerprint, savedFingerprint())) {
+      handled = null;
+      repeatAfterRestart(node());
+      servicesChanged(view);
+      save(node(), fingerprint);
+    }
+    handled = view;
   }
 
-  /** Returns the marker file that makes the next process call {@link #servicesChanged}. */
-  private Path marker(LocalNode node) {
-    String name = "services-changed-" + Integer.toHexString(name().hashCode());
+  /** Returns whether {@link #servicesChanged} does anything. */
+  boolean reactsToChanges() {
+    for (Class<?> type = getClass(); !isBaseClass(type); type = type.getSuperclass()) {
+      for (Method method : type.getDeclaredMethods()) {
+        if (method.getName().equals("servicesChanged")) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean isBaseClass(Class<?> type) {
+    return type == ConsumerHandler.class || type == BalancedConsumerHandler.class;
+  }
+
+  /** Returns whether this instance must get services that an earlier process has handled. */
+  boolean needsFirstCall() {
+    return !node().isOneShot();
+  }
+
+  private static byte[] fingerprint(View view) {
+    Utf8Buffer text = new Utf8Buffer();
+    new JsonRenderer().render(Snapshot.of(view), text);
+    byte[] bytes = text.toByteArray();
+    CRC32 checksum = new CRC32(); // A cryptographic hash would slow down each run of "event".
+    checksum.update(bytes);
+    return (checksum.getValue() + " " + Arrays.hashCode(bytes) + "\n").getBytes(UTF_8);
+  }
+
+  private byte[] savedFingerprint() {
+    try {
+      return store(node()).read(fingerprintFile(node()), MAX_FINGERPRINT).orElse(new byte[0]);
+    } catch (StoreException e) {
+      return new byte[0];
+    }
+  }
+
+  /** Returns the file that identifies the services of the last successful call. */
+  private Path fingerprintFile(LocalNode node) {
+    String name = "services-seen-" + Integer.toHexString(name().hashCode());
     return node.confDir().resolve(StateFile.FOLDER).resolve(name);
   }
 
-  /**
-   * Makes the next process call {@link #servicesChanged} even if the files are up to date.
-   * serf-handler calls this when the current process cannot finish handling a change.
-   */
+  /** Makes the next process call {@link #servicesChanged} even if the services are the same. */
   public final void repeatAfterRestart(LocalNode node) {
+    save(node, new byte[0]);
+  }
+
+  private void save(LocalNode node, byte[] fingerprint) {
     boolean interrupted = Thread.interrupted(); // An interrupted thread cannot write a file.
     try {
-      FileStore store =
-          new FileStore(Clock.systemUTC(), warning -> node.log(Level.WARNING, warning));
-      WriteResult unused = store.write(marker(node), new byte[0]);
+      WriteResult unused = store(node).write(fingerprintFile(node), fingerprint);
     } catch (StoreException e) {
       node.log(Level.WARNING, String.valueOf(e.getMessage()));
     } finally {
@@ -141,5 +177,9 @@ public class ConsumerHandler extends SerfHandler {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  static FileStore store(LocalNode node) {
+    return new FileStore(Clock.systemUTC(), warning -> node.log(Level.WARNING, warning));
   }
 }

@@ -55,6 +55,11 @@ public interface LocalNode {
     return new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
   }
 
+  /** Returns whether this process ends after one event, as that of {@code event} does. */
+  default boolean isOneShot() {
+    return false;
+  }
+
   /** Writes a line to the log of serf-handler. */
   void log(System.Logger.Level level, String text);
 }

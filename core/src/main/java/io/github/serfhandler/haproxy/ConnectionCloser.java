@@ -89,6 +89,10 @@ final class ConnectionCloser {
     policy.update(snapshot, desired, nanoTime.getAsLong());
     Set<String> backends = desired.stream().map(Backend::name).collect(Collectors.toSet());
     servers = new Servers(snapshot, backends, actual, options);
+  }
+
+  /** Makes the worker run a step, as it must after each {@link #update}. */
+  void wake() {
     Optional.ofNullable(worker).ifPresent(WorkerThread::signal);
   }
 
@@ -121,7 +125,7 @@ final class ConnectionCloser {
     List<RunningServer> gone = lost.find(latest.snapshot, connected, latest.options, now);
 
     boolean mayGetConnections = watched.stream().anyMatch(one -> !one.isMaint());
-    long again = old.hasSessions() || mayGetConnections ? IDLE_NANOS : WorkerThread.NEVER;
+    long again = old.needsPolling() || mayGetConnections ? IDLE_NANOS : WorkerThread.NEVER;
     for (Connections one : found) {
       long left =
           gone.contains(one.server) ? 0 : policy.timeLeft(one.server, now).orElse(BUSY_NANOS);
@@ -162,12 +166,13 @@ final class ConnectionCloser {
     List<Connections> found = new ArrayList<>();
     attempt(() -> found.addAll(inCurrentProcess(isDrained)), failures);
     found.addAll(inOldProcesses(isDrained, failures));
+    old.unreachable().ifPresent(failures::add);
     OpenConnections total = OpenConnections.unknown(failures.stream().findFirst().orElse(""));
     for (Connections one : found) {
       Optional<Duration> left = policy.drainLeft(one.server, now).map(Duration::ofNanos);
       total = total.plus(OpenConnections.of(one.count, left));
     }
-    Optional.ofNullable(worker).ifPresent(WorkerThread::signal); // A timeout may have started.
+    wake(); // A timeout may have started.
     return total;
   }
 

@@ -8,6 +8,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 /**
  * Runs a {@link ConnectionCloser} for each HAProxy file of the daemon, and counts the connections
@@ -31,6 +33,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class ConnectionMonitor {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+  private static final String MASTER_REMEDY =
+      "start HAProxy with -W -S /run/haproxy-master.sock, and let serf-handler see its processes and write to that socket";
 
   /** A reload of the settings keeps the closer of each file whose socket is unchanged. */
   private record Key(Path file, Path socket) {}
@@ -40,6 +44,8 @@ public final class ConnectionMonitor {
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private volatile List<Tracked<Optional<Problem>>> problems = List.of();
   private volatile Map<Key, ConnectionCloser> closers = Map.of();
+
+  private volatile List<FileSpec> files = List.of();
 
   /** The files of nginx, and of an HAProxy without a socket. */
   private volatile List<Renderer> withoutSocket = List.of();
@@ -63,6 +69,7 @@ public final class ConnectionMonitor {
       }
     }
     earlier.values().forEach(closer -> closer.old.close());
+    this.files = files;
     closers = next;
     withoutSocket = others;
     problems =
@@ -86,27 +93,57 @@ public final class ConnectionMonitor {
   }
 
   private static Optional<Problem> problemOf(ConnectionCloser.Step step, OldProcesses old) {
+    Problem warning =
+        Problem.warning(
+            ProblemCode.CONNECTIONS_UNMANAGED,
+            "a failover or drain cannot end all of HAProxy's connections");
+    Optional<String> unreachable = old.unreachable();
     if (!step.failures().isEmpty()) {
       return Optional.of(
-          Problem.warning(
-                  ProblemCode.CONNECTIONS_UNMANAGED,
-                  "a failover or drain cannot end all of HAProxy's connections")
+          warning
               .because(step.failures().get(0))
               .fix("end the HAProxy process that hangs, or run: systemctl restart haproxy"));
+    } else if (unreachable.isPresent()) {
+      return Optional.of(
+          warning.because(unreachable.get()).fix("end that process; then " + MASTER_REMEDY));
     } else if (old.dependsOnSessions()) {
       return Optional.of(
           note("HAProxy has no master socket that serf-handler can use")
               .because(
                   "if serf-handler restarts, it can no longer end the connections from before HAProxy's last reload")
-              .fix(
-                  "start HAProxy with -W -S /run/haproxy-master.sock, and let serf-handler write to that socket"));
+              .fix(MASTER_REMEDY));
     }
     return Optional.empty();
   }
 
   /** Returns why connections may outlive a failover or a drain timeout. */
   public List<Problem> problems() {
-    return problems.stream().flatMap(problem -> problem.get().stream()).distinct().toList();
+    return Stream.concat(
+            problems.stream().flatMap(problem -> problem.get().stream()),
+            files.stream().flatMap(file -> unknownDefaults(file).stream()))
+        .distinct()
+        .toList();
+  }
+
+  /** Returns the inputs of {@link #problems} until the next {@link #start}. */
+  public Input problemChanges() {
+    List<Input> inputs = new ArrayList<>(problems);
+    for (FileSpec file : files) {
+      if (file.renderer() instanceof HaproxyRenderer renderer) {
+        inputs.add(renderer.lacksDefaults);
+      }
+    }
+    return Input.anyOf(inputs);
+  }
+
+  private static Optional<Problem> unknownDefaults(FileSpec file) {
+    if (file.renderer() instanceof HaproxyRenderer renderer && renderer.lacksDefaults.get()) {
+      return Optional.of(
+          note(file.path() + " has no options for lost machines and long-lived connections")
+              .because("neither head nor check names a readable file with HAProxy's defaults")
+              .fix("name that file with -f before {} in the check of this files.render entry"));
+    }
+    return Optional.empty();
   }
 
   /** Returns a note if a file's HAProxy has an active/standby service, but no socket. */

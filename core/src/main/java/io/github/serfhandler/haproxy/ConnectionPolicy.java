@@ -137,9 +137,8 @@ final class ConnectionPolicy {
             .collect(Collectors.toSet());
     silent =
         failures.keySet().stream()
-            .filter(
-                one ->
-                    served.contains(one.backend) && LostServers.SILENT.contains(failures.get(one)))
+            .filter(one ->
+                served.contains(one.backend) && LostServers.SILENT.contains(failures.get(one)))
             .collect(Collectors.toSet());
     return !rivals.isEmpty();
   }

@@ -12,6 +12,7 @@ import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.render.RetainedSections;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.schedule.FileEvents;
+import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.Utf8Buffer;
@@ -57,6 +58,15 @@ public final class HaproxyRenderer implements Renderer {
 
   /** HAProxy multiplies an ID by 4096 in 32 bits (lb_chash.c), so larger IDs would collide. */
   private static final int MAX_SERVER_ID = (1 << 20) - 1;
+
+  /**
+   * By default, HAProxy 3.3 and newer end an old process and its connections at the 51st reload.
+   * The limit matters only during a reload, so the hash omits it.
+   */
+  static final String NO_RELOAD_LIMIT = "mworker-max-reloads " + Integer.MAX_VALUE;
+
+  /** Whether the last rendering omitted options, because the user's defaults were unknown. */
+  final Tracked<Boolean> lacksDefaults = new Tracked<>(false);
 
   private final HaproxySettings settings;
   private final boolean isGraceful;
@@ -186,6 +196,7 @@ public final class HaproxyRenderer implements Renderer {
             .orElse("");
     defaultsRead = defaults.fingerprints();
     GracefulOptions graceful = new GracefulOptions(defaults.read());
+    lacksDefaults.set(graceful.defaults().isEmpty());
     Map<SectionKind, String> options = new HashMap<>();
     List<String> fixed = new ArrayList<>(List.of(globalSections, socket));
     for (Backend backend : backends) {
@@ -197,6 +208,9 @@ public final class HaproxyRenderer implements Renderer {
     out.ascii("# Written by serf-handler, which replaces it when the cluster changes.\n");
     out.raw(globalSections.getBytes(ISO_8859_1));
     out.ascii("\nglobal\n").ascii(socket);
+    if (graceful.defaults().isPresent() && !defaults.mayLimitReloads()) {
+      out.ascii("    .if version_atleast(3.3)\n    " + NO_RELOAD_LIMIT + "\n    .endif\n");
+    }
     out.ascii("    setenv ").ascii(variable(settings)).ascii(' ');
     out.ascii(Backend.hash(String.join("\0", fixed) + "\0")).ascii('\n');
     for (Backend backend : backends) {
@@ -308,13 +322,12 @@ public final class HaproxyRenderer implements Renderer {
       byte[] bytes =
           new FileStore(Clock.systemUTC(), warning -> {})
               .read(head, MAX_HEAD_BYTES)
-              .orElseThrow(
-                  () ->
-                      new RenderException(
-                          "there is no file "
-                              + head
-                              + " to use as the head of the HAProxy configuration; create it with the "
-                              + "global and defaults sections"));
+              .orElseThrow(() ->
+                  new RenderException(
+                      "there is no file "
+                          + head
+                          + " to use as the head of the HAProxy configuration; create it with the "
+                          + "global and defaults sections"));
       String text =
           TextDecoder.withUnixLines(new String(TextDecoder.withoutUtf16(bytes), ISO_8859_1));
       return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";

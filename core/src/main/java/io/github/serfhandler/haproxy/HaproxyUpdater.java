@@ -103,7 +103,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** The snapshot of the last {@link #updateInMemory}; null before the first. */
   private volatile @Nullable Snapshot latest;
 
-  /** Confined to {@link #updateServers}. */
+  /** Confined to {@link #apply}. */
   private final Map<String, Long> drainedSince = new HashMap<>();
 
   private String savedState = "";
@@ -140,10 +140,10 @@ public final class HaproxyUpdater implements LiveUpdate {
 
   private @Nullable List<FileFingerprint> defaultsRead;
 
-  /** The snapshot of the last {@link #updateServers}; null before the first. */
+  /** The snapshot of the last {@link #apply}; null before the first. */
   private @Nullable Snapshot applied;
 
-  /** The plan of the last {@link #updateServers}; null if that failed or is in progress. */
+  /** The plan of the last {@link #apply}; null if that failed or is in progress. */
   private volatile @Nullable UpdatePlan lastPlan;
 
   /** The snapshot of the last {@link #update}; null before the first. */
@@ -223,7 +223,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /** Ends drains while {@link #update} waits for a disk or a command. */
-  synchronized void replaceOverdueUpdate() throws LiveUpdateException, InterruptedException {
+  void replaceOverdueUpdate() throws LiveUpdateException, InterruptedException {
     boolean isOverdue = nanoTime.getAsLong() - updatedAt > 2 * DELAY.toNanos();
     if (isOverdue) {
       reapply();
@@ -249,10 +249,13 @@ public final class HaproxyUpdater implements LiveUpdate {
     }
   }
 
-  private synchronized void reapply() throws LiveUpdateException, InterruptedException {
-    if (applied != null) {
-      Servers unused = updateServers(applied);
+  private void reapply() throws LiveUpdateException, InterruptedException {
+    synchronized (this) {
+      if (applied != null) {
+        Servers unused = apply(applied);
+      }
     }
+    closer.wake();
   }
 
   /** Reads the user's defaults if they have changed. */
@@ -308,7 +311,13 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /** Updates the servers from the latest snapshot, which may be later than the given one. */
-  private synchronized Servers updateServers(Snapshot given)
+  private Servers updateServers(Snapshot given) throws LiveUpdateException, InterruptedException {
+    Servers servers = apply(given);
+    closer.wake();
+    return servers;
+  }
+
+  private synchronized Servers apply(Snapshot given)
       throws LiveUpdateException, InterruptedException {
     Snapshot snapshot = Objects.requireNonNullElse(latest, given);
     applied = snapshot;

@@ -85,20 +85,19 @@ final class LostServers {
     Map<String, Suspect> next = new HashMap<>();
 
     List<RunningServer> lost = new ArrayList<>();
-    targets.forEach(
-        (server, endpoints) -> {
-          Suspect last = suspects.getOrDefault(server.key(), new Suspect(now, now));
-          boolean isSilent =
-              endpoints.stream().allMatch(one -> SILENT.contains(failures.getOrDefault(one, "")));
-          long responded = isSilent ? last.responded() : now;
-          long used = server.isOutOfRotation() || server.stopped() ? last.used() : now;
-          if (now - responded >= SILENCE.toNanos() && now - used > connecting) {
-            lost.add(server);
-          } else {
-            next.put(server.key(), new Suspect(responded, used));
-            toProbe.addAll(endpoints);
-          }
-        });
+    targets.forEach((server, endpoints) -> {
+      Suspect last = suspects.getOrDefault(server.key(), new Suspect(now, now));
+      boolean isSilent =
+          endpoints.stream().allMatch(one -> SILENT.contains(failures.getOrDefault(one, "")));
+      long responded = isSilent ? last.responded() : now;
+      long used = server.isOutOfRotation() || server.stopped() ? last.used() : now;
+      if (now - responded >= SILENCE.toNanos() && now - used > connecting) {
+        lost.add(server);
+      } else {
+        next.put(server.key(), new Suspect(responded, used));
+        toProbe.addAll(endpoints);
+      }
+    });
     suspects = next;
 
     return lost;

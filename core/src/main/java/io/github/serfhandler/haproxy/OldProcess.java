@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * An HAProxy process that only finishes its connections after a reload. Thread-safe.
  *
  * <p>Such a process runs no checks, and rejects all commands for its servers with "Proxy is
- * disabled", so its sessions are listed and ended one by one.
+ * disabled", so its sessions are listed and ended one by one. A client that was idle during the
+ * reload can begin a session at any time.
  */
 final class OldProcess {
   private static final Pattern SESSION =
@@ -36,9 +37,6 @@ final class OldProcess {
 
   /** The servers by {@link RunningServer#path}, which no longer change; null until needed. */
   private volatile @Nullable Map<String, RunningServer> servers;
-
-  /** The servers of the last reading, if it found no session at them. */
-  private volatile Set<RunningServer> idle = Set.of();
 
   OldProcess(Channel channel) {
     this.channel = channel;
@@ -60,7 +58,7 @@ final class OldProcess {
     Map<RunningServer, List<String>> sessions = new HashMap<>();
     Set<RunningServer> wanted =
         byPath.values().stream().filter(isWanted).collect(Collectors.toSet());
-    if (idle.containsAll(wanted)) {
+    if (wanted.isEmpty()) {
       return sessions;
     }
     Matcher session = SESSION.matcher(channel.send("show sess"));
@@ -70,7 +68,6 @@ final class OldProcess {
         sessions.computeIfAbsent(server, any -> new ArrayList<>()).add(session.group(1));
       }
     }
-    idle = sessions.isEmpty() ? wanted : Set.of();
     return sessions;
   }
 

@@ -145,7 +145,7 @@ final class RequestCounter {
     long connected = started(row) - moved - rise(row, CONNECT_ERRORS);
     long headers = rise(row, GOOD_HEADERS) + rise(row, STATUS_5XX);
     long closed = connected + lastOpen() - row.open();
-    long broken = aborted(row) + invalid(row, max(0, closed - headers));
+    long broken = broken(row, max(0, closed - headers));
     broken -= min(broken, rejectedUploads(row));
     long unanswered = connected - headers - rise(row, INFORMATIONAL) - broken;
     System.arraycopy(recentlyUnanswered, 0, recentlyUnanswered, 1, MAX_CALL_READINGS - 1);
@@ -204,14 +204,21 @@ final class RequestCounter {
   }
 
   /**
-   * Returns the number of missing or invalid responses that were not retried.
+   * Returns the number of aborted, missing or invalid responses that were not retried.
+   *
+   * <p>HAProxy 3.2 and 3.4 may count an abort for a reset before the headers, and several aborts
+   * for one broken upload. Aborts that these cases explain are no further failures.
    *
    * @param withoutHeaders the requests that ended without headers; only these can cause two errors
    */
-  private long invalid(ServerStatistics row, long withoutHeaders) {
-    long resent = rise(row, RETRIES) - repeated(row);
-    long events = max(0, rise(row, RESPONSE_ERRORS) - rise(row, SERVER_ABORTS) - resent);
-    return min(events, max(withoutHeaders, events - withoutHeaders));
+  private long broken(ServerStatistics row, long withoutHeaders) {
+    long errors = rise(row, RESPONSE_ERRORS) - (rise(row, RETRIES) - repeated(row));
+    long aborted = errors > 0 ? min(aborted(row), errors) : aborted(row);
+    if (errors == 2 * withoutHeaders && aborted <= withoutHeaders) {
+      return withoutHeaders;
+    }
+    long events = max(0, errors - rise(row, SERVER_ABORTS));
+    return aborted + min(events, max(withoutHeaders, events - withoutHeaders));
   }
 
   /**

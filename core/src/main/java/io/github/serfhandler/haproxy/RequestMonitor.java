@@ -6,8 +6,8 @@ import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
-import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.MetricSink;
@@ -40,8 +40,10 @@ public final class RequestMonitor {
   private final List<WorkerThread> workers = new CopyOnWriteArrayList<>();
   private final Map<Path, Set<String>> logged = new ConcurrentHashMap<>();
   private final Trigger polls = new Trigger();
+  private volatile boolean hasTargets;
   private final Trigger problemChanges = new Trigger();
-  private final Tracked<Set<InetSocketAddress>> impaired = new Tracked<>(Set.of());
+  private volatile Set<InetSocketAddress> impaired = Set.of();
+  private final Trigger impairedChanges = new Trigger();
   private final System.Logger log;
   private volatile Runnable onEjections = () -> {};
   private volatile Map<String, Set<InetSocketAddress>> ejected = Map.of();
@@ -70,12 +72,11 @@ public final class RequestMonitor {
     updaters = next;
     problemChanges.fire();
     updateEjections();
-    updaters.forEach(
-        (file, updater) -> {
-          WorkerThread worker = scheduler.worker(Activity.REQUESTS);
-          workers.add(worker);
-          worker.start(() -> worker.interruptibly(() -> poll(file, updater, suspects)), log);
-        });
+    updaters.forEach((file, updater) -> {
+      WorkerThread worker = scheduler.worker(Activity.REQUESTS);
+      workers.add(worker);
+      worker.start(() -> worker.interruptibly(() -> poll(file, updater, suspects)), log);
+    });
   }
 
   private long poll(Path file, HaproxyUpdater updater, Consumer<Instance> suspects)
@@ -90,7 +91,9 @@ public final class RequestMonitor {
     } finally {
       logChanges(file, updater);
       updateEjections();
-      polls.fire();
+      if (hasTargets) {
+        polls.fire();
+      }
     }
   }
 
@@ -124,18 +127,26 @@ public final class RequestMonitor {
 
   /** Returns the outliers, the failing services and the ejections that have no effect. */
   public List<Problem> problems() {
-    problemChanges.track();
     return updaters.values().stream()
         .flatMap(updater -> updater.requests.problems().stream())
         .toList();
   }
 
+  public Input problemChanges() {
+    return problemChanges;
+  }
+
+  /** Returns the input that changes with each poll while {@link #failoverProblems} has targets. */
+  public Input failoverChanges() {
+    return polls;
+  }
+
   /** Returns the {@link ServiceTraffic#failoverProblem} of each service. */
   public List<Problem> failoverProblems(Set<Instance> targets) {
+    hasTargets = !targets.isEmpty();
     if (targets.isEmpty()) {
       return List.of();
     }
-    polls.track();
     long now = scheduler.nanoTime();
     return services().flatMap(one -> one.failoverProblem(targets::contains, now).stream()).toList();
   }
@@ -146,26 +157,37 @@ public final class RequestMonitor {
     return services().anyMatch(service -> service.disproves(saved, now));
   }
 
-  private synchronized void updateEjections() {
-    long now = scheduler.nanoTime();
-    List<ServiceTraffic> sampled =
-        updaters.values().stream()
-            .flatMap(updater -> updater.requests.sampledTraffic().stream())
-            .toList();
-    impaired.set(
-        sampled.stream()
-            .flatMap(service -> service.impaired(now).stream())
-            .map(Instance::endpoint)
-            .collect(Collectors.toSet()));
-    Map<String, Set<InetSocketAddress>> next =
-        sampled.stream()
-            .flatMap(service -> service.ejected().stream())
-            .collect(
-                Collectors.groupingBy(
-                    one -> one.source().path(),
-                    Collectors.mapping(Instance::endpoint, Collectors.toSet())));
-    if (!next.equals(ejected)) {
-      ejected = next;
+  private void updateEjections() {
+    boolean hasImpairedChanged;
+    boolean hasEjectedChanged;
+    // The lock keeps the task of one file from replacing a newer result of another file's task.
+    synchronized (this) {
+      long now = scheduler.nanoTime();
+      List<ServiceTraffic> sampled =
+          updaters.values().stream()
+              .flatMap(updater -> updater.requests.sampledTraffic().stream())
+              .toList();
+      Set<InetSocketAddress> nextImpaired =
+          sampled.stream()
+              .flatMap(service -> service.impaired(now).stream())
+              .map(Instance::endpoint)
+              .collect(Collectors.toSet());
+      Map<String, Set<InetSocketAddress>> nextEjected =
+          sampled.stream()
+              .flatMap(service -> service.ejected().stream())
+              .collect(
+                  Collectors.groupingBy(
+                      one -> one.source().path(),
+                      Collectors.mapping(Instance::endpoint, Collectors.toSet())));
+      hasImpairedChanged = !nextImpaired.equals(impaired);
+      hasEjectedChanged = !nextEjected.equals(ejected);
+      impaired = nextImpaired;
+      ejected = nextEjected;
+    }
+    if (hasImpairedChanged) {
+      impairedChanges.fire();
+    }
+    if (hasEjectedChanged) {
       onEjections.run();
     }
   }
@@ -182,14 +204,14 @@ public final class RequestMonitor {
 
   /** Returns the endpoints that a zone preference must not rely on, as of the last poll. */
   public Set<InetSocketAddress> impaired() {
-    return impaired.get();
+    impairedChanges.track();
+    return impaired;
   }
 
   /** Adds the metrics of each backend. */
   public void collect(MetricSink sink) {
-    updaters.forEach(
-        (file, updater) ->
-            updater.requests.traffic().forEach(one -> one.collect(file.toString(), sink)));
+    updaters.forEach((file, updater) ->
+        updater.requests.traffic().forEach(one -> one.collect(file.toString(), sink)));
   }
 
   /**

@@ -362,22 +362,21 @@ final class RequestSampler {
     Map<String, Watched> active = new HashMap<>();
     List<Watched> routine = new ArrayList<>();
     long now = nanoTime.getAsLong();
-    backends.forEach(
-        (name, watched) -> {
-          ServerStatistics total = byName.get(name);
-          watched.hasCookie = total == null ? watched.hasCookie : total.hasCookie();
-          Affinity affinity = settings.balance(watched.service).affinity(watched.hasCookie);
-          if (watched.traffic.affinity() != affinity) {
-            watched.traffic = new ServiceTraffic(watched.service.toString(), affinity);
-          }
-          watched.observe(total, now);
-          boolean isInUse = watched.isInUse();
-          if (watched.needsReading() || (isInUse && watched.mayBeFailing(now))) {
-            active.put(name, watched);
-          } else if (isInUse) {
-            routine.add(watched);
-          }
-        });
+    backends.forEach((name, watched) -> {
+      ServerStatistics total = byName.get(name);
+      watched.hasCookie = total == null ? watched.hasCookie : total.hasCookie();
+      Affinity affinity = settings.balance(watched.service).affinity(watched.hasCookie);
+      if (watched.traffic.affinity() != affinity) {
+        watched.traffic = new ServiceTraffic(watched.service.toString(), affinity);
+      }
+      watched.observe(total, now);
+      boolean isInUse = watched.isInUse();
+      if (watched.needsReading() || (isInUse && watched.mayBeFailing(now))) {
+        active.put(name, watched);
+      } else if (isInUse) {
+        routine.add(watched);
+      }
+    });
     int used = totals.size() + active.values().stream().mapToInt(this::lines).sum();
     int left = Math.max(MIN_ROUTINE_LINES, MAX_LINES_PER_SECOND - used);
     routine.sort(Comparator.comparingLong(watched -> -watched.age(now)));
@@ -481,9 +480,8 @@ final class RequestSampler {
   private static void forgetLeaks(Watched watched, long now) {
     if (!watched.leaks.isEmpty()) {
       watched.leaks.keySet().retainAll(watched.traffic.impaired(now));
-      watched.leaks.replaceAll(
-          (instance, leak) ->
-              new Leak(leak.time(), leak.isConfirmed() && now - leak.time() < LEAK_NANOS));
+      watched.leaks.replaceAll((instance, leak) ->
+          new Leak(leak.time(), leak.isConfirmed() && now - leak.time() < LEAK_NANOS));
     }
   }
 

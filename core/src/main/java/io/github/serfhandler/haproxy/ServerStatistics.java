@@ -40,7 +40,7 @@ record ServerStatistics(
           .flatMap(one -> Stream.of(one.columns.split(" ", -1)).map(name -> Map.entry(name, one)))
           .toList();
 
-  /** The events that HAProxy 2.6 and 3.0 count for a server. A request can cause several. */
+  /** The events that HAProxy 2.6 to 3.4 count for a server. A request can cause several. */
   enum Counter {
     /** A request was sent or retried. Unlike {@code lbtot}, this includes requests with cookies. */
     ATTEMPTS("stot"),

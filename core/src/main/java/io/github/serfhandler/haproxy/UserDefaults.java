@@ -6,7 +6,6 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.FileFingerprint;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 
 /**
  * Finds the user's {@code defaults} section that the generated sections inherit. It is in the
@@ -40,6 +39,20 @@ record UserDefaults(Optional<Path> head, List<String> check) {
     if (head.isEmpty()) {
       return Optional.of(List.of());
     }
+    return lines().flatMap(UserDefaults::lastSection);
+  }
+
+  /** Returns whether the user sets {@code mworker-max-reloads}, or a file cannot be read. */
+  boolean mayLimitReloads() {
+    // Another generated file may be among the files.
+    Predicate<String> isLimit =
+        line ->
+            line.startsWith("mworker-max-reloads ")
+                && !line.equals(HaproxyRenderer.NO_RELOAD_LIMIT);
+    return lines().map(lines -> lines.stream().anyMatch(isLimit)).orElse(true);
+  }
+
+  private Optional<List<String>> lines() {
     List<String> lines = new ArrayList<>();
     try {
       for (Path file : files()) {
@@ -47,9 +60,10 @@ record UserDefaults(Optional<Path> head, List<String> check) {
         lines.addAll(Files.readAllLines(file, ISO_8859_1));
       }
     } catch (IOException e) {
-      return Optional.empty(); // The generated file says so.
+      return Optional.empty(); // The generated file and the status say so.
     }
-    return lastSection(lines);
+    lines.replaceAll(line -> line.split("#", 2)[0].strip().replaceAll("\\s+", " "));
+    return Optional.of(lines);
   }
 
   /** Returns a value that changes when the user edits one of the files. */
@@ -62,17 +76,13 @@ record UserDefaults(Optional<Path> head, List<String> check) {
   private List<Path> files() {
     List<String> words = Program.isShell(check) ? List.of(check.get(2).split("[\\s'\"]+")) : check;
     List<Path> files = new ArrayList<>();
-    for (int i = 1; i < words.size() && !words.get(i).contains(Program.FILE); i++) {
-      if (words.get(i - 1).equals("-f")) {
-        File file = new File(words.get(i));
-        DiskAccess.check(file.toPath());
-        if (file.isDirectory()) {
-          FileEvents.trackEntries(file.toPath());
-        }
-        File[] entries = file.listFiles((directory, name) -> name.matches("[^.].*\\.cfg"));
-        Stream<File> loaded = entries == null ? Stream.of(file) : Stream.of(entries).sorted();
-        loaded.map(File::toPath).forEach(files::add);
+    List<String> earlier = words.stream().takeWhile(word -> !word.contains(Program.FILE)).toList();
+    for (Path path : new HaproxyArguments(earlier).configuration()) {
+      DiskAccess.check(path);
+      if (Files.isDirectory(path)) {
+        FileEvents.trackEntries(path);
       }
+      files.addAll(HaproxyArguments.filesAt(path));
     }
     head.ifPresent(DiskAccess::check);
     head.filter(Files::isRegularFile).ifPresent(files::add);
@@ -83,8 +93,7 @@ record UserDefaults(Optional<Path> head, List<String> check) {
     List<String> section = new ArrayList<>();
     boolean isFound = false;
     boolean isInside = false;
-    for (String raw : lines) {
-      String line = raw.split("#", 2)[0].strip().replaceAll("\\s+", " ");
+    for (String line : lines) {
       String keyword = line.split(" ", 2)[0];
       if (keyword.equals("defaults")) {
         isFound = true;

@@ -3,9 +3,12 @@ package io.github.serfhandler.history;
 import io.github.serfhandler.catalog.Rotation;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.ChangeSetId;
+import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.SharedMetadata;
@@ -163,28 +166,24 @@ public final class ChangeRecorder {
     own.stream()
         .filter(one -> !one.isNote() && !RECORDED_ELSEWHERE.contains(one.code()))
         .forEach(one -> next.putIfAbsent(one.text(), one));
-    problems.forEach(
-        (text, one) -> {
-          if (!next.containsKey(text)
-              && next.values().stream().noneMatch(other -> replaces(other, one))) {
-            next.values().stream()
-                .filter(other -> supersedes(other, one))
-                .findFirst()
-                .ifPresentOrElse(
-                    other -> add(Kind.PROBLEM, one, " – superseded: " + other.text()),
-                    () -> add(Kind.SOLVED, one, " – resolved"));
-          }
-        });
-    next.forEach(
-        (text, one) -> {
-          if (!problems.containsKey(text)) {
-            String reason =
-                QUOTING.contains(one.kind())
-                    ? FailureCause.withoutOutput(one.reason())
-                    : one.reason();
-            add(Kind.PROBLEM, one, reason.isEmpty() ? "" : ": " + reason);
-          }
-        });
+    problems.forEach((text, one) -> {
+      if (!next.containsKey(text)
+          && next.values().stream().noneMatch(other -> replaces(other, one))) {
+        next.values().stream()
+            .filter(other -> supersedes(other, one))
+            .findFirst()
+            .ifPresentOrElse(
+                other -> add(Kind.PROBLEM, one, " – superseded: " + other.text()),
+                () -> add(Kind.SOLVED, one, " – resolved"));
+      }
+    });
+    next.forEach((text, one) -> {
+      if (!problems.containsKey(text)) {
+        String reason =
+            QUOTING.contains(one.kind()) ? FailureCause.withoutOutput(one.reason()) : one.reason();
+        add(Kind.PROBLEM, one, reason.isEmpty() ? "" : ": " + reason);
+      }
+    });
     problems = next;
   }
 
@@ -232,13 +231,12 @@ public final class ChangeRecorder {
     }
     handlers.stream()
         .collect(Collectors.groupingBy(HandlerStatus::name))
-        .forEach(
-            (name, same) ->
-                count(
-                    "the handler " + name,
-                    "failed",
-                    same.stream().mapToLong(one -> one.calls().failures()).sum(),
-                    same.get(0).calls().lastFailure()));
+        .forEach((name, same) ->
+            count(
+                "the handler " + name,
+                "failed",
+                same.stream().mapToLong(one -> one.calls().failures()).sum(),
+                same.get(0).calls().lastFailure()));
   }
 
   private void count(String subject, String what, long count, String failure) {
@@ -255,18 +253,52 @@ public final class ChangeRecorder {
   }
 
   /** Records a version of a key, unless it is only staged, or has returned through a rollback. */
-  public void stored(ConfigStore store, Key key, Version version) {
-    long now = history.now();
-    if (!key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
-      history.find(
-          to ->
-              describe(store, key, version)
-                  .ifPresent(
-                      what -> to.accept(Change.of(now, Kind.CONFIG, key.toString(), key + what))));
+  public void stored(LocalStore store, Key key, Version version) {
+    stored(store, key, version, List.of());
+  }
+
+  /** Records versions that have arrived together, with one entry for each change set. */
+  public void stored(LocalStore store, List<KeyChange> changes) {
+    Map<ChangeSetId, List<KeyChange>> sets = new LinkedHashMap<>();
+    for (KeyChange change : changes) {
+      ChangeSetId.of(change.authorship())
+          .ifPresentOrElse(
+              set -> sets.computeIfAbsent(set, any -> new ArrayList<>()).add(change),
+              () -> stored(store, change.key(), change.version()));
+    }
+    for (List<KeyChange> set : sets.values()) {
+      set.stream()
+          .filter(change -> !change.key().name().startsWith(SharedMetadata.KEY_PREFIX))
+          .findFirst()
+          .ifPresent(first -> stored(store, first.key(), first.version(), set));
     }
   }
 
-  private Optional<String> describe(ConfigStore store, Key key, Version version)
+  /** Records the change sets that were stored too late for the previous daemon. */
+  public void found(LocalStore store, String product, Map<String, KeyState> keys) {
+    history.find(to -> {
+      List<KeyChange> members = new ArrayList<>();
+      keys.forEach((name, state) ->
+          state
+              .newest()
+              .filter(history::mayLack)
+              .map(one ->
+                  new KeyChange(new Key(product, name), one.version(), "", false, one.authorship()))
+              .ifPresent(members::add));
+      stored(store, members);
+    });
+  }
+
+  /** Records a version, or the change set to which it belongs and which has these keys. */
+  private void stored(LocalStore store, Key key, Version version, List<KeyChange> keys) {
+    long now = history.now();
+    if (!key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
+      history.find(to -> describe(store, key, version, keys, now).ifPresent(to));
+    }
+  }
+
+  private Optional<Change> describe(
+      LocalStore store, Key key, Version version, List<KeyChange> keys, long now)
       throws InterruptedException {
     String what =
         version.deleted()
@@ -277,28 +309,50 @@ public final class ChangeRecorder {
       String restored =
           entries.stream()
               .map(Entry::version)
-              .filter(
-                  old ->
-                      !old.deleted()
-                          && old.number() < version.number()
-                          && old.hasContentOf(version))
+              .filter(old ->
+                  !old.deleted() && old.number() < version.number() && old.hasContentOf(version))
               .findFirst()
               .map(old -> " (the content of version " + old.number() + ")")
               .orElse("");
-      return entries.stream()
-          .filter(entry -> entry.version().equals(version) && entry.time().compareTo(started) >= 0)
-          .findFirst()
-          .filter(entry -> !version.equals(versions.put(key, version)))
-          .map(
-              entry ->
-                  what
-                      + restored
-                      + entry.authorship().describe()
-                      + (entry.origin().startsWith(Entry.STORE)
-                          ? " in " + entry.origin().substring(Entry.STORE.length())
-                          : ""));
+      Entry entry =
+          entries.stream()
+              .filter(one -> one.version().equals(version))
+              .filter(one -> one.time().compareTo(started) >= 0 || history.mayLack(one))
+              .findFirst()
+              .orElse(null);
+      if (entry == null) {
+        return Optional.empty();
+      }
+      ChangeSetId set = ChangeSetId.of(entry.authorship()).orElse(null);
+      if (set == null ? version.equals(versions.put(key, version)) : !history.addSet(set)) {
+        return Optional.empty();
+      }
+      String origin = entry.origin();
+      String source =
+          origin.startsWith(Entry.STORE) ? " in " + origin.substring(Entry.STORE.length()) : "";
+      String author = entry.authorship().describe();
+      if (set == null) {
+        return Optional.of(
+            Change.of(now, Kind.CONFIG, key.toString(), key + what + restored + author + source));
+      }
+      String text = set + " " + effect(key.product(), set, keys) + source + author;
+      return Optional.of(new Change(now, now, Kind.CONFIG, "", key.product(), set.name(), text));
     } catch (StoreException | RejectedException e) {
-      return Optional.of(what); // The store reports its own faults.
+      // The store reports its own faults.
+      return Optional.of(Change.of(now, Kind.CONFIG, key.toString(), key + what));
     }
+  }
+
+  /** Says what a set has done; {@code keys} lacks those for which this node has later versions. */
+  private static String effect(String product, ChangeSetId set, List<KeyChange> keys) {
+    String all = "%d keys of %s".formatted(set.size(), product);
+    if (keys.size() < set.size()) {
+      return "changed " + all;
+    }
+    all += " (" + Names.of(keys.stream().map(one -> one.key().name()).toList()) + ")";
+    long deleted = keys.stream().filter(one -> one.version().deleted()).count();
+    return deleted == keys.size()
+        ? "deleted " + all
+        : "changed " + all + (deleted == 0 ? "" : ", deleting " + deleted + " of them,");
   }
 }

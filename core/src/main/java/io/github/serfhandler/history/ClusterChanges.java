@@ -142,40 +142,37 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
         after.node(node).isEmpty()
             ? "is gone with its node"
             : wasAlive ? "was deregistered" : "is not announced; its node has probably restarted";
-    old.forEach(
-        (key, state) -> {
-          if (!now.containsKey(key)) {
-            String what = state.isIn ? "left rotation: it " + removal : removal;
-            receiver.accept(change(Kind.GONE, node, key, state, what));
-          }
-        });
-    now.forEach(
-        (key, state) -> {
-          State last = old.get(key);
-          boolean wasIn = isFirst() ? state.isIn : last != null && last.isIn;
-          boolean isKnown =
-              last == null
-                  ? isFirst() && (state.cause.isEmpty() || state.cause.equals("node"))
-                  : last.cause.equals(state.cause);
-          if (wasIn != state.isIn || !isKnown) {
-            String what =
-                state.isIn ? wasIn ? "stays in" : "entered" : wasIn ? "left" : "is out of";
-            String reason =
-                !state.reason.isEmpty()
-                    ? state.reason
-                    : last == null
-                        ? arrival
-                        : switch (last.cause) {
-                          case "node", "guard" -> "its node is back";
-                          case "unreachable" -> "it is reachable again, or no other instance is";
-                          case "check", "warning" -> "its checks pass";
-                          case "weight" -> "its weight is no longer 0";
-                          case "tag" -> "it is no longer marked as down";
-                          default -> "it was undrained";
-                        };
-            receiver.accept(change(state.kind(), node, key, state, what + " rotation: " + reason));
-          }
-        });
+    old.forEach((key, state) -> {
+      if (!now.containsKey(key)) {
+        String what = state.isIn ? "left rotation: it " + removal : removal;
+        receiver.accept(change(Kind.GONE, node, key, state, what));
+      }
+    });
+    now.forEach((key, state) -> {
+      State last = old.get(key);
+      boolean wasIn = isFirst() ? state.isIn : last != null && last.isIn;
+      boolean isKnown =
+          last == null
+              ? isFirst() && (state.cause.isEmpty() || state.cause.equals("node"))
+              : last.cause.equals(state.cause);
+      if (wasIn != state.isIn || !isKnown) {
+        String what = state.isIn ? wasIn ? "stays in" : "entered" : wasIn ? "left" : "is out of";
+        String reason =
+            !state.reason.isEmpty()
+                ? state.reason
+                : last == null
+                    ? arrival
+                    : switch (last.cause) {
+                      case "node", "guard" -> "its node is back";
+                      case "unreachable" -> "it is reachable again, or no other instance is";
+                      case "check", "warning" -> "its checks pass";
+                      case "weight" -> "its weight is no longer 0";
+                      case "tag" -> "it is no longer marked as down";
+                      default -> "it was undrained";
+                    };
+        receiver.accept(change(state.kind(), node, key, state, what + " rotation: " + reason));
+      }
+    });
   }
 
   private Change change(Kind kind, String node, String key, State state, String what) {

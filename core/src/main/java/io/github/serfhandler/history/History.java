@@ -1,12 +1,15 @@
 package io.github.serfhandler.history;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.github.serfhandler.config.ChangeSetId;
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
 import io.github.serfhandler.schedule.Scheduler;
@@ -17,9 +20,11 @@ import java.lang.System.Logger.Level;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +51,11 @@ public final class History implements AutoCloseable {
   private static final int MAX_WAITING = 20_000;
   private static final int MAX_RECENT = 150;
   private static final int MAX_LOGGED = 20;
+  private static final int MAX_SETS = 10_000;
+
+  /** A version has the time at which its change set was prepared, which can take minutes. */
+  private static final long SET_MILLIS = 600_000;
+
   private static final long SYNC_MILLIS = 1000;
   private static final long TOUCH_MILLIS = 10_000;
 
@@ -72,6 +82,10 @@ public final class History implements AutoCloseable {
   /** The previous daemon's last entry for each instance that this one has not seen yet, by key. */
   final Map<String, Change> unconfirmed = new LinkedHashMap<>();
 
+  /** The names of the recorded change sets; complete from {@link #setsSince} on. */
+  private final Set<String> sets = new HashSet<>();
+
+  private String setsSince = "";
   private final List<Change> found = new ArrayList<>();
   private final FlapFilter flaps = new FlapFilter(found::add);
   private final Queue<Change> unwritten = new ArrayDeque<>();
@@ -121,6 +135,7 @@ public final class History implements AutoCloseable {
     HistoryFiles next = new HistoryFiles(directory);
     files = next;
     Change start = Change.of(now, Kind.AGENT, "started", "serf-handler started");
+    expectSetsSince(now);
     try {
       long seen = next.lastSeen();
       recent = List.copyOf(next.last(MAX_RECENT, any -> true));
@@ -128,17 +143,18 @@ public final class History implements AutoCloseable {
         boolean wasStopped = recent.get(recent.size() - 1).subject().equals(STOPPED);
         String cause = wasStopped ? "" : " after a crash, SIGKILL or power loss";
         start = start.during(Math.min(seen, now), start.text() + cause + "; it was not running");
+        expectSetsSince(Math.min(seen, now) - SET_MILLIS);
       }
-      new HistoryFiles(directory).readNew(one -> one.kind().isOfInstance(), this::remember);
+      new HistoryFiles(directory)
+          .readNew(one -> one.kind().isOfInstance() || one.kind() == Kind.CONFIG, this::remember);
       next.damaged()
-          .forEach(
-              file ->
-                  LOG.log(
-                      Level.WARNING,
-                      Incident.loss(
-                          ProblemCode.STATE_FILE_DAMAGED,
-                          "the history has damaged entries",
-                          "skipping the damaged lines of " + file)));
+          .forEach(file ->
+              LOG.log(
+                  Level.WARNING,
+                  Incident.loss(
+                      ProblemCode.STATE_FILE_DAMAGED,
+                      "the history has damaged entries",
+                      "skipping the damaged lines of " + file)));
     } catch (IOException e) {
       fail(e);
     }
@@ -146,8 +162,33 @@ public final class History implements AutoCloseable {
   }
 
   private void remember(List<Change> earlier) {
-    earlier.forEach(one -> unconfirmed.put(one.key(), one));
+    for (Change one : earlier) {
+      if (one.kind() == Kind.CONFIG) {
+        sets.add(one.instance());
+      } else {
+        unconfirmed.put(one.key(), one);
+      }
+    }
     unconfirmed.values().removeIf(one -> one.kind() == Kind.GONE);
+  }
+
+  private void expectSetsSince(long millis) {
+    setsSince = Instant.ofEpochSecond(millis / 1000).toString();
+  }
+
+  /** Returns whether a version belongs to a recent change set that is not recorded yet. */
+  boolean mayLack(Entry entry) {
+    return entry.time().compareTo(setsSince) >= 0
+        && ChangeSetId.of(entry.authorship()).filter(set -> !sets.contains(set.name())).isPresent();
+  }
+
+  /** Notes that a change set is being recorded; false if it has been before. */
+  boolean addSet(ChangeSetId set) {
+    if (sets.size() > MAX_SETS) {
+      sets.clear();
+      expectSetsSince(now());
+    }
+    return sets.add(set.name());
   }
 
   private long step() throws InterruptedException {
@@ -248,16 +289,19 @@ public final class History implements AutoCloseable {
     return problems.get();
   }
 
+  public Input problemChanges() {
+    return problems;
+  }
+
   /** Records the stop, and waits a bounded time until everything is saved. */
   @Override
   public void close() {
-    find(
-        unused -> {
-          long ignored = flaps.flush(Long.MAX_VALUE);
-          found.add(Change.of(now(), Kind.AGENT, STOPPED, "serf-handler stopped"));
-          touchAt = 0;
-          worker.close();
-        });
+    find(unused -> {
+      long ignored = flaps.flush(Long.MAX_VALUE);
+      found.add(Change.of(now(), Kind.AGENT, STOPPED, "serf-handler stopped"));
+      touchAt = 0;
+      worker.close();
+    });
     confDir = null;
     try {
       worker.join(Duration.ofSeconds(5));

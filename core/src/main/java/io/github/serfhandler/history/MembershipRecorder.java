@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Adds the changes of membership that no snapshot shows to the {@link History}: new addresses,
@@ -24,49 +25,43 @@ public final class MembershipRecorder {
   private static final int MAX_NAME = 128;
 
   private final History history;
-  private KnownNodes last;
-  private boolean wasIsolated;
+  private final AtomicReference<KnownNodes> last;
   private String key = "";
 
   /** Creates a recorder that starts with the nodes of the previous daemon or settings. */
   public MembershipRecorder(History history, KnownNodes saved) {
     this.history = history;
-    this.last = saved;
-    this.wasIsolated = isIsolated(saved);
+    this.last = new AtomicReference<>(saved);
   }
 
   /** Records the differences from the nodes of the last call. */
   @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
-  public synchronized void nodes(KnownNodes next) {
-    KnownNodes before = last;
-    last = next;
+  public void nodes(KnownNodes next) {
+    KnownNodes before = last.getAndSet(next);
     if (next == before) {
       return;
     }
     compareAddresses(next.self(), before.address(), next.address());
     before
         .nodes()
-        .forEach(
-            (name, old) -> {
-              KnownNodes.Known now = next.nodes().get(name);
-              if (now != null) {
-                compareAddresses(name, old.address(), now.address());
-              } else if (!name.equals(next.self())) {
-                add(
-                    Kind.LEFT,
-                    name,
-                    "removal",
-                    "at " + old.address() + " was removed from the cluster");
-              }
-            });
-    boolean isIsolated = isIsolated(next);
-    if (isIsolated && !wasIsolated) {
+        .forEach((name, old) -> {
+          KnownNodes.Known now = next.nodes().get(name);
+          if (now != null) {
+            compareAddresses(name, old.address(), now.address());
+          } else if (!name.equals(next.self())) {
+            add(
+                Kind.LEFT,
+                name,
+                "removal",
+                "at " + old.address() + " was removed from the cluster");
+          }
+        });
+    if (isIsolated(next) && !isIsolated(before)) {
       history.add(
           Kind.GUARD,
           "partition",
           "most nodes have failed in this node's view, which is probably a network partition");
     }
-    wasIsolated = isIsolated;
   }
 
   private static boolean isIsolated(KnownNodes nodes) {

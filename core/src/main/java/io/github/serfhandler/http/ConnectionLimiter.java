@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.eclipse.jetty.io.AbstractEndPoint;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.SelectorManager;
@@ -49,6 +51,11 @@ final class ConnectionLimiter implements SelectorManager.AcceptListener {
 
   @GuardedBy("this")
   private long lastAccepted = System.nanoTime();
+
+  private final CompletableFuture<Boolean> emptied = new CompletableFuture<>();
+
+  @GuardedBy("this")
+  private boolean isFinishing;
 
   ConnectionLimiter(int maxConnections) {
     this.maxConnections = maxConnections;
@@ -111,14 +118,34 @@ final class ConnectionLimiter implements SelectorManager.AcceptListener {
     return open.remove(idle.getTransport());
   }
 
+  /** Returns the connections that wait for another request after their last one. */
+  Stream<EndPoint> keptAlive() {
+    return connectors.stream()
+        .flatMap(connector -> connector.getConnectedEndPoints().stream())
+        .filter(one -> !active.contains(one) && one.getConnection().getMessagesIn() != 0);
+  }
+
+  /** Completes when no connection is open. Call it once no more are accepted. */
+  synchronized CompletableFuture<Boolean> whenEmpty() {
+    isFinishing = true;
+    return open.isEmpty() ? CompletableFuture.completedFuture(true) : emptied;
+  }
+
   @Override
   public void onAcceptFailed(SelectableChannel channel, Throwable reason) {
     onClosed(channel);
   }
 
   @Override
-  public synchronized void onClosed(SelectableChannel channel) {
-    open.remove(channel);
-    notifyAll();
+  public void onClosed(SelectableChannel channel) {
+    boolean isFinished;
+    synchronized (this) {
+      open.remove(channel);
+      notifyAll();
+      isFinished = isFinishing && open.isEmpty();
+    }
+    if (isFinished) {
+      emptied.complete(true);
+    }
   }
 }

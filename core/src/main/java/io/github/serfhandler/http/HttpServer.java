@@ -41,7 +41,8 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/1.1 server on a TCP port, a Unix socket, or both. Thread-safe.
+ * An HTTP/1.1 server on a TCP port, a Unix socket, or both. Thread-safe, except that only one
+ * thread at a time may open, replace or close its listeners.
  *
  * <p>Every request passes the same checks before it reaches a handler: the size of its headers and
  * body, and the {@link AccessPolicy}. Long-polling requests hold no thread.
@@ -79,7 +80,7 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
 
-  /** How long {@link #finish} lets a connection be idle, in which its request may still arrive. */
+  /** How long {@link #finish} waits for another request on a connection that has had one. */
   private static final Duration LAST_IDLE_TIMEOUT = Duration.ofMillis(100);
 
   private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(1);
@@ -177,7 +178,7 @@ public final class HttpServer implements AutoCloseable {
   private void prepare(ServerConnector connector) {
     connector.setAcceptQueueSize(Math.max(MIN_ACCEPT_QUEUE, maxConnections));
     connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
-    connector.setShutdownIdleTimeout(LAST_IDLE_TIMEOUT.toMillis());
+    connector.setShutdownIdleTimeout(FINISH_TIMEOUT.toMillis());
     limiter.add(connector);
   }
 
@@ -193,7 +194,7 @@ public final class HttpServer implements AutoCloseable {
    * @param allowed the users who may change this node without a token, in addition to root and the
    *     user of this process: user names or UIDs, and group names or GIDs prefixed with {@code %}
    */
-  public synchronized HttpServer socket(Path path, List<String> allowed) {
+  public HttpServer socket(Path path, List<String> allowed) {
     SocketConnector current = socket;
     if (current == null || !current.path.equals(path)) {
       closeSocket();
@@ -212,8 +213,7 @@ public final class HttpServer implements AutoCloseable {
     local.setHttpCompliance(
         http.getHttpCompliance().with("any host", HttpCompliance.Violation.UNSAFE_HOST_HEADER));
     SocketConnector added =
-        new SocketConnector(
-            server, server.getByteBufferPool(), new HttpConnectionFactory(local), path, sockets);
+        new SocketConnector(server, new HttpConnectionFactory(local), path, sockets);
     prepare(added);
     return added;
   }
@@ -320,8 +320,7 @@ public final class HttpServer implements AutoCloseable {
    * @param certificate empty for plain HTTP
    * @throws IOException if the server cannot listen on the address
    */
-  public synchronized void listen(InetSocketAddress given, Optional<SSLContext> certificate)
-      throws IOException {
+  public void listen(InetSocketAddress given, Optional<SSLContext> certificate) throws IOException {
     InetAddress found =
         given.isUnresolved() ? InetAddress.getByName(given.getHostString()) : given.getAddress();
     InetSocketAddress wanted = new InetSocketAddress(found, given.getPort());
@@ -337,9 +336,7 @@ public final class HttpServer implements AutoCloseable {
       return;
     }
     closePort();
-    ServerConnector added =
-        new ServerConnector(
-            server, null, null, server.getByteBufferPool(), 1, 1, protocols(certificate));
+    ServerConnector added = new PortConnector(server, protocols(certificate));
     prepare(added);
     port = added;
     try {
@@ -368,13 +365,13 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /** Closes the port and its connections, if it is open. */
-  public synchronized void closePort() {
+  public void closePort() {
     remove(port);
     port = null;
   }
 
   /** Closes the Unix socket and its connections, if there is one. */
-  public synchronized void closeSocket() {
+  public void closeSocket() {
     remove(socket);
     socket = null;
   }
@@ -397,7 +394,7 @@ public final class HttpServer implements AutoCloseable {
     open(Objects.requireNonNull(socket));
   }
 
-  private synchronized void open(ServerConnector connector) throws IOException {
+  private void open(ServerConnector connector) throws IOException {
     if (connector.isRunning()) {
       return;
     }
@@ -466,7 +463,9 @@ public final class HttpServer implements AutoCloseable {
             .map(Connector::shutdown)
             .toArray(CompletableFuture[]::new);
     wake.run();
+    limiter.keptAlive().forEach(idle -> idle.setIdleTimeout(LAST_IDLE_TIMEOUT.toMillis()));
     CompletableFuture.allOf(ends)
+        .thenCompose(ignored -> limiter.whenEmpty()) // Jetty misses those just accepted.
         .completeOnTimeout(null, FINISH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(ignored -> null)
         .join();
@@ -474,7 +473,7 @@ public final class HttpServer implements AutoCloseable {
 
   /** Closes the port, the socket and all connections. Idempotent. */
   @Override
-  public synchronized void close() {
+  public void close() {
     // End long-polling requests first, because they would otherwise get an internal error.
     dispatcher.endLongPolls();
     stopJetty();

@@ -55,7 +55,7 @@ public final class LongPolls {
     CompletableFuture<Boolean> replaced = null;
     if (size() >= slots) {
       Set<CompletableFuture<Boolean>> most =
-          bySender.values().stream().max(Comparator.comparing(Set::size)).orElseThrow();
+          bySender.values().stream().max(Comparator.comparingInt(Set::size)).orElseThrow();
       replaced = most.iterator().next();
       most.remove(replaced);
     }

@@ -188,18 +188,16 @@ final class RequestDispatcher extends Handler.Abstract {
     HttpFields headers = request.getHeaders();
     AbstractEndPoint connection = connection(request);
     CompletableFuture<ServerResponse> response =
-        received.thenCompose(
-            body -> {
-              limiter.active.add(connection);
-              return CompletableFuture.completedFuture(
-                      new ServerRequest(path, query, body, client, sender, waiting, headers::get))
-                  .thenCompose(route.handler()::handle)
-                  .whenComplete(
-                      (answer, error) -> {
-                        connection.notIdle();
-                        limiter.active.remove(connection);
-                      });
-            });
+        received.thenCompose(body -> {
+          limiter.active.add(connection);
+          return CompletableFuture.completedFuture(
+                  new ServerRequest(path, query, body, client, sender, waiting, headers::get))
+              .thenCompose(route.handler()::handle)
+              .whenComplete((answer, error) -> {
+                connection.notIdle();
+                limiter.active.remove(connection);
+              });
+        });
     // A reload may revoke the access of a blocking query.
     return isRead && !response.isDone()
         ? response.whenComplete((answer, error) -> authorize(request, route, path, query))
@@ -280,21 +278,20 @@ final class RequestDispatcher extends Handler.Abstract {
                   new HttpException(503, "too many clients are sending slowly; try again later")));
       received.orTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
     }
-    return received.handle(
-        (bytes, error) -> {
-          sending.remove(request);
-          if (error instanceof HttpException rejected) {
-            throw rejected;
-          }
-          if (error != null) {
-            String reason =
-                error instanceof TimeoutException
-                    ? "it did not arrive within " + options.timeout().toSeconds() + " s"
-                    : String.valueOf(error.getMessage());
-            throw new HttpException(400, "the body is incomplete: " + reason);
-          }
-          return bytes;
-        });
+    return received.handle((bytes, error) -> {
+      sending.remove(request);
+      if (error instanceof HttpException rejected) {
+        throw rejected;
+      }
+      if (error != null) {
+        String reason =
+            error instanceof TimeoutException
+                ? "it did not arrive within " + options.timeout().toSeconds() + " s"
+                : String.valueOf(error.getMessage());
+        throw new HttpException(400, "the body is incomplete: " + reason);
+      }
+      return bytes;
+    });
   }
 
   /** Returns the routes of a path by method; null if there are none. */
@@ -356,11 +353,10 @@ final class RequestDispatcher extends Handler.Abstract {
       headers.put(HttpHeader.CONTENT_LENGTH, body.length);
     }
     sent.headers()
-        .forEach(
-            (name, value) -> {
-              Supplier<String> current = currentHeaders.get(name);
-              headers.put(new HttpField(name, current == null ? value : current.get()));
-            });
+        .forEach((name, value) -> {
+          Supplier<String> current = currentHeaders.get(name);
+          headers.put(new HttpField(name, current == null ? value : current.get()));
+        });
     ApiToken token = access.token();
     if (token != null) {
       token
@@ -384,23 +380,21 @@ final class RequestDispatcher extends Handler.Abstract {
       CompletableFuture<Void> unused =
           sent.copy()
               .orTimeout(READ_TIMEOUTS * options.timeout().toMillis(), TimeUnit.MILLISECONDS)
-              .whenComplete(
-                  (done, error) -> {
-                    if (error != null) {
-                      connection.close();
-                    }
-                  });
+              .whenComplete((done, error) -> {
+                if (error != null) {
+                  connection.close();
+                }
+              });
     }
     CompletableFuture<Void> unused =
-        sent.whenComplete(
-            (done, error) -> {
-              reading.remove(sent);
-              if (error == null) {
-                callback.succeeded();
-              } else {
-                callback.failed(error);
-              }
-            });
+        sent.whenComplete((done, error) -> {
+          reading.remove(sent);
+          if (error == null) {
+            callback.succeeded();
+          } else {
+            callback.failed(error);
+          }
+        });
   }
 
   private static boolean acceptsGzip(Request request) {

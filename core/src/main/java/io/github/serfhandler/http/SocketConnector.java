@@ -17,13 +17,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
-import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
@@ -34,23 +31,17 @@ import org.jspecify.annotations.Nullable;
  * other kind of file at the path, is not. On close, the socket file is removed unless another
  * process has replaced it, or the next one inherits the socket.
  */
-final class SocketConnector extends ServerConnector {
+final class SocketConnector extends PortConnector {
   private static final int TYPE = 0170000;
   private static final int SOCKET = 0140000;
 
   final Path path;
   private final SocketStore sockets;
   volatile SocketUsers users = new SocketUsers(List.of());
-  private volatile @Nullable ServerSocketChannel listening;
   private @Nullable Object file;
 
-  SocketConnector(
-      Server server,
-      ByteBufferPool buffers,
-      ConnectionFactory protocol,
-      Path path,
-      SocketStore sockets) {
-    super(server, null, null, buffers, 1, 1, protocol);
+  SocketConnector(Server server, ConnectionFactory protocol, Path path, SocketStore sockets) {
+    super(server, protocol);
     this.path = path;
     this.sockets = sockets;
   }
@@ -72,7 +63,7 @@ final class SocketConnector extends ServerConnector {
     try {
       Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-rw-rw-"));
       file = file();
-      listening = channel;
+      watch(channel);
     } catch (IOException e) {
       channel.close();
       throw e;
@@ -127,35 +118,15 @@ final class SocketConnector extends ServerConnector {
   }
 
   @Override
-  public boolean isOpen() {
-    ServerSocketChannel channel = listening;
-    return channel != null && channel.isOpen();
-  }
-
-  @Override
-  public void accept(int acceptor) throws IOException {
-    ServerSocketChannel channel = listening;
-    if (channel != null && channel.isOpen()) {
-      SocketChannel accepted = channel.accept();
-      accepted.configureBlocking(false);
-      getSelectorManager().accept(accepted);
-    }
-  }
-
-  @Override
   public void close() {
-    ServerSocketChannel channel = listening;
-    listening = null;
-    if (channel != null) {
-      try {
-        if (!sockets.isHandedOver() && file().equals(file)) {
-          Files.delete(path);
-        }
-      } catch (IOException e) {
-        // Another process has already removed the file.
+    try {
+      if (isOpen() && !sockets.isHandedOver() && file().equals(file)) {
+        Files.delete(path);
       }
-      IO.close(channel);
+    } catch (IOException e) {
+      // Another process has already removed the file.
     }
+    super.close();
   }
 
   @Override

@@ -1,21 +1,34 @@
 package io.github.serfhandler.json;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A JSON array. Immutable. */
 public final class JsonArray implements JsonValue, Iterable<JsonValue> {
   /** The empty array, {@code []}. */
   public static final JsonArray EMPTY = new JsonArray(List.of());
 
+  /**
+   * The element of an array of one; otherwise null. Such an array can take only two bytes of JSON,
+   * and a list would double its memory.
+   */
+  private final @Nullable JsonValue only;
+
+  /** The elements, unless {@link #only} is set. */
   private final List<JsonValue> elements;
+
   private final int depth;
 
   private JsonArray(List<JsonValue> elements) {
-    this.elements = elements;
-    this.depth = depthAround(elements);
+    this.only = elements.size() == 1 ? elements.get(0) : null;
+    this.elements = only == null ? elements : List.of();
+    int deepest = 1;
+    for (JsonValue element : elements) {
+      deepest = Math.max(deepest, depthAround(element));
+    }
+    this.depth = deepest;
   }
 
   /**
@@ -43,39 +56,28 @@ public final class JsonArray implements JsonValue, Iterable<JsonValue> {
 
   /** Returns the elements, unmodifiable. */
   public List<JsonValue> elements() {
-    return elements;
+    return only == null ? elements : List.of(only);
   }
 
   public int size() {
-    return elements.size();
+    return only == null ? elements.size() : 1;
   }
 
-  int depth() {
-    return depth;
-  }
-
-  /**
-   * Returns the nesting depth of an array or object that contains the given values; 1 if they are
-   * all scalars.
-   */
-  static int depthAround(Collection<JsonValue> values) {
-    int deepest = 0;
-    for (JsonValue value : values) {
-      if (value instanceof JsonObject object) {
-        deepest = Math.max(deepest, object.depth());
-      } else if (value instanceof JsonArray array) {
-        deepest = Math.max(deepest, array.depth());
-      }
-    }
-    if (deepest >= MAX_DEPTH) {
+  /** Returns the nesting depth of an array or object around a value; 1 for a scalar. */
+  static int depthAround(JsonValue value) {
+    int inner =
+        value instanceof JsonObject object
+            ? object.depth()
+            : value instanceof JsonArray array ? array.depth : 0;
+    if (inner >= MAX_DEPTH) {
       throw new IllegalArgumentException("nested deeper than " + MAX_DEPTH + " arrays and objects");
     }
-    return deepest + 1;
+    return inner + 1;
   }
 
   @Override
   public Iterator<JsonValue> iterator() {
-    return elements.iterator();
+    return elements().iterator();
   }
 
   @Override
@@ -90,16 +92,16 @@ public final class JsonArray implements JsonValue, Iterable<JsonValue> {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof JsonArray that && elements.equals(that.elements);
+    return other instanceof JsonArray that && elements().equals(that.elements());
   }
 
   @Override
   public int hashCode() {
-    return elements.hashCode();
+    return elements().hashCode();
   }
 
   @Override
   public String toString() {
-    return "an array of " + elements.size();
+    return "an array of " + size();
   }
 }

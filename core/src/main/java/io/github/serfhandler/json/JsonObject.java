@@ -3,6 +3,7 @@ package io.github.serfhandler.json;
 import io.github.serfhandler.util.Sha256;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object. Immutable.
@@ -22,30 +22,39 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JsonObject implements JsonValue {
   /** The empty object. */
-  public static final JsonObject EMPTY = new JsonObject(new TreeMap<>(), null);
+  public static final JsonObject EMPTY = new JsonObject(List.of());
 
   private static final int ORDER_DIGITS = 16;
 
-  private final SortedMap<String, JsonValue> members;
+  /**
+   * The fields, sorted by name. A value of 1 MiB can consist of 200,000 objects, so an object keeps
+   * no map, not even a cached view.
+   */
+  final JsonField[] byName;
 
-  /** The field names in their written order; null if that order is sorted. */
-  private final @Nullable List<String> names;
+  /** The fields in their written order; the same array as {@link #byName} if that is sorted. */
+  final JsonField[] asWritten;
 
   private final int depth;
 
-  private JsonObject(SortedMap<String, JsonValue> members, @Nullable List<String> names) {
-    this.members = Collections.unmodifiableSortedMap(members);
-    this.names = names;
-    this.depth = JsonArray.depthAround(members.values());
+  private JsonObject(List<JsonField> fields) {
+    asWritten = fields.toArray(new JsonField[fields.size()]);
+    boolean isSorted = true;
+    int deepest = 1;
+    for (int i = 0; i < asWritten.length; i++) {
+      isSorted = isSorted && (i == 0 || asWritten[i - 1].compareTo(asWritten[i]) < 0);
+      deepest = Math.max(deepest, JsonArray.depthAround(asWritten[i].getValue()));
+    }
+    depth = deepest;
+    byName = isSorted ? asWritten : fields.toArray(new JsonField[fields.size()]);
+    if (!isSorted) {
+      Arrays.sort(byName);
+    }
   }
 
-  /**
-   * Wraps a map whose field names the caller has already validated.
-   *
-   * @param names the field names in their written order; null if that order is sorted
-   */
-  static JsonObject checked(SortedMap<String, JsonValue> members, @Nullable List<String> names) {
-    return members.isEmpty() ? EMPTY : new JsonObject(members, names);
+  /** Returns an object with the fields in this order. Their names must be valid and distinct. */
+  static JsonObject checked(List<JsonField> fields) {
+    return fields.isEmpty() ? EMPTY : new JsonObject(fields);
   }
 
   /**
@@ -55,11 +64,9 @@ public final class JsonObject implements JsonValue {
    *     nested deeper than {@link #MAX_DEPTH}
    */
   public static JsonObject of(Map<String, ? extends JsonValue> members) {
-    TreeMap<String, JsonValue> copy = new TreeMap<>();
-    for (Map.Entry<String, ? extends JsonValue> member : members.entrySet()) {
-      copy.put(JsonText.requireWellFormed(member.getKey()), member.getValue());
-    }
-    return checked(copy, null);
+    List<JsonField> fields = fields(members);
+    Collections.sort(fields);
+    return checked(fields);
   }
 
   /**
@@ -69,17 +76,15 @@ public final class JsonObject implements JsonValue {
    * @param members the fields, in the order to preserve
    */
   public static JsonObject ofWritten(Map<String, ? extends JsonValue> members) {
-    return checked(of(members).members, unlessSorted(List.copyOf(members.keySet())));
+    return checked(fields(members));
   }
 
-  /** Returns the names, or null if they are already sorted. */
-  private static @Nullable List<String> unlessSorted(List<String> names) {
-    for (int i = 1; i < names.size(); i++) {
-      if (names.get(i - 1).compareTo(names.get(i)) > 0) {
-        return names;
-      }
+  private static List<JsonField> fields(Map<String, ? extends JsonValue> members) {
+    List<JsonField> fields = new ArrayList<>(members.size());
+    for (Map.Entry<String, ? extends JsonValue> member : members.entrySet()) {
+      fields.add(new JsonField(JsonText.requireWellFormed(member.getKey()), member.getValue()));
     }
-    return null;
+    return fields;
   }
 
   /** Returns an empty builder. */
@@ -115,23 +120,23 @@ public final class JsonObject implements JsonValue {
 
     /** Returns the object. Throws the same exceptions as {@link JsonObject#of}. */
     public JsonObject build() {
-      return of(members);
+      return ofWritten(members);
     }
   }
 
   /** Returns the fields sorted by name, as an unmodifiable map. */
   public SortedMap<String, JsonValue> members() {
-    return members;
+    return new SortedFields(this);
   }
 
   /** Returns the fields in their written order, as an unmodifiable map. */
   public Map<String, JsonValue> written() {
-    if (names == null) {
-      return members;
+    if (isWrittenInOrder()) {
+      return members();
     }
     Map<String, JsonValue> written = new LinkedHashMap<>();
-    for (String name : names) {
-      written.put(name, members.get(name));
+    for (JsonField field : asWritten) {
+      written.put(field.getKey(), field.getValue());
     }
     return Collections.unmodifiableMap(written);
   }
@@ -146,13 +151,18 @@ public final class JsonObject implements JsonValue {
         : HexFormat.of().formatHex(Sha256.of(line())).substring(0, ORDER_DIGITS);
   }
 
+  @SuppressWarnings("ReferenceEquality") // Both orders then share one array.
+  private boolean isWrittenInOrder() {
+    return asWritten == byName;
+  }
+
   private static boolean isSorted(JsonValue value) {
     if (value instanceof JsonObject object) {
-      if (object.names != null) {
+      if (!object.isWrittenInOrder()) {
         return false;
       }
-      for (JsonValue member : object.members.values()) {
-        if (!isSorted(member)) {
+      for (JsonField field : object.byName) {
+        if (!isSorted(field.getValue())) {
           return false;
         }
       }
@@ -179,7 +189,7 @@ public final class JsonObject implements JsonValue {
   }
 
   public int size() {
-    return members.size();
+    return byName.length;
   }
 
   /**
@@ -187,30 +197,42 @@ public final class JsonObject implements JsonValue {
    * sorted by name, in which case they stay sorted.
    */
   public JsonObject with(String name, JsonValue value) {
-    TreeMap<String, JsonValue> copy = new TreeMap<>(members);
-    boolean isNew = copy.put(JsonText.requireWellFormed(name), value) == null;
-    List<String> order = names;
-    if (order != null && isNew) {
-      order = new ArrayList<>(order);
-      order.add(name);
+    JsonField field = new JsonField(JsonText.requireWellFormed(name), value);
+    List<JsonField> fields = new ArrayList<>(Arrays.asList(asWritten));
+    int index = indexOf(name);
+    if (index >= 0) {
+      fields.set(fields.indexOf(byName[index]), field);
+    } else {
+      fields.add(isWrittenInOrder() ? ~index : fields.size(), field);
     }
-    return checked(copy, order);
+    return checked(fields);
   }
 
   /** Returns a copy without the given field. */
   public JsonObject without(String name) {
-    if (!members.containsKey(name)) {
+    int index = indexOf(name);
+    if (index < 0) {
       return this;
     }
-    TreeMap<String, JsonValue> copy = new TreeMap<>(members);
-    copy.remove(name);
-    List<String> order = names;
-    if (order != null) {
-      order = new ArrayList<>(order);
-      order.remove(name);
-      order = unlessSorted(order);
+    List<JsonField> fields = new ArrayList<>(Arrays.asList(asWritten));
+    fields.remove(byName[index]);
+    return checked(fields);
+  }
+
+  /** Returns the index of a field in {@link #byName}; {@code ~i} if it is missing at index i. */
+  int indexOf(String name) {
+    int low = 0;
+    int high = byName.length;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      int order = name.compareTo(byName[middle].getKey());
+      if (order == 0) {
+        return middle;
+      }
+      low = order > 0 ? middle + 1 : low;
+      high = order < 0 ? middle : high;
     }
-    return checked(copy, order);
+    return ~low;
   }
 
   /** Returns the nesting depth of arrays and objects; 1 if this object contains none. */
@@ -220,7 +242,8 @@ public final class JsonObject implements JsonValue {
 
   @Override
   public Optional<JsonValue> member(String name) {
-    return Optional.ofNullable(members.get(name));
+    int index = indexOf(name);
+    return index < 0 ? Optional.empty() : Optional.ofNullable(byName[index].getValue());
   }
 
   @Override
@@ -235,16 +258,16 @@ public final class JsonObject implements JsonValue {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof JsonObject that && members.equals(that.members);
+    return other instanceof JsonObject that && Arrays.equals(byName, that.byName);
   }
 
   @Override
   public int hashCode() {
-    return members.hashCode();
+    return members().hashCode();
   }
 
   @Override
   public String toString() {
-    return "an object of " + members.size();
+    return "an object of " + size();
   }
 }

@@ -6,9 +6,12 @@ import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * Parses one JSON value according to RFC 8259. Duplicate field names, a byte order mark and
@@ -25,6 +28,13 @@ final class JsonReader {
     }
   }
 
+  /** Maximum length in the input, including quotes, of a string or number that is shared. */
+  private static final int MAX_SHARED_LENGTH = 4;
+
+  /** The position from which values are shared, so that ordinary inputs need no lookups. */
+  private static final int SHARING_START = 64 * 1024;
+
+  private final Map<String, JsonValue> shared = new HashMap<>();
   private final String text;
   private int at;
   private int depth;
@@ -70,23 +80,40 @@ final class JsonReader {
 
   private JsonValue value() {
     skipSpace();
+    int start = at;
     return switch (peek()) {
       case '{' -> object();
       case '[' -> array();
-      case '"' -> new JsonText(quoted());
+      case '"' -> share(start, new JsonText(quoted()));
       case 't' -> word("true", JsonBool.TRUE);
       case 'f' -> word("false", JsonBool.FALSE);
       case 'n' -> word("null", JsonNull.NULL);
-      case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> number();
+      case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> share(start, number());
       default -> throw unquoted("a value");
     };
   }
 
+  /**
+   * Returns the first instance of a short string or number that has just been read. Each further
+   * instance would need about 70 bytes of memory for as little as three bytes of input.
+   */
+  private JsonValue share(int start, JsonValue value) {
+    if (!isShared(start)) {
+      return value;
+    }
+    JsonValue first = shared.putIfAbsent(text.substring(start, at), value);
+    return first == null ? value : first;
+  }
+
+  private boolean isShared(int start) {
+    return start >= SHARING_START && at - start > 1 && at - start <= MAX_SHARED_LENGTH;
+  }
+
   private JsonObject object() {
     enter();
-    TreeMap<String, JsonValue> members = new TreeMap<>();
-    List<String> names = null; // Allocated only if the names are not sorted.
-    String last = "";
+    List<JsonField> members = new ArrayList<>();
+    Set<String> names = null; // Allocated only if the names are not ascending.
+    String last = null;
     skipSpace();
     if (!take('}')) {
       do {
@@ -96,7 +123,16 @@ final class JsonReader {
         }
         int start = at;
         String name = quoted();
-        if (members.containsKey(name)) {
+        if (isShared(start)) {
+          name = share(start, new JsonText(name)).asText();
+        }
+        if (names == null && last != null && name.compareTo(last) <= 0) {
+          names = new HashSet<>();
+          for (JsonField member : members) {
+            names.add(member.getKey());
+          }
+        }
+        if (names != null && !names.add(name)) {
           at = start;
           throw problem(at, "expected each field name only once in an object");
         }
@@ -104,14 +140,8 @@ final class JsonReader {
         if (!take(':')) {
           throw expected("':'");
         }
-        if (names == null && name.compareTo(last) < 0) {
-          names = new ArrayList<>(members.keySet());
-        }
-        if (names != null) {
-          names.add(name);
-        }
         last = name;
-        members.put(name, value());
+        members.add(new JsonField(name, value()));
         skipSpace();
       } while (take(','));
       if (!take('}')) {
@@ -119,7 +149,7 @@ final class JsonReader {
       }
     }
     depth--;
-    return JsonObject.checked(members, names);
+    return JsonObject.checked(members);
   }
 
   private JsonArray array() {

@@ -24,7 +24,7 @@ public sealed interface JsonValue
   int MAX_MESSAGE_BYTES = 64 * 1024;
 
   /**
-   * Parses UTF-8 bytes. Parsing needs up to 50 bytes of memory per input byte, so limit the input
+   * Parses UTF-8 bytes. Parsing needs up to 20 bytes of memory per input byte, so limit the input
    * size first.
    *
    * @throws JsonException if the input is not exactly one JSON value

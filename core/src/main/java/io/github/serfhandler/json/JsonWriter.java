@@ -2,7 +2,6 @@ package io.github.serfhandler.json;
 
 import io.github.serfhandler.util.Utf8Buffer;
 import java.util.HexFormat;
-import java.util.Map;
 
 /** Appends values to a buffer: on one line, indented or in canonical form. Not thread-safe. */
 final class JsonWriter {
@@ -62,8 +61,7 @@ final class JsonWriter {
   private void object(JsonObject object) {
     char before = '{';
     depth++;
-    Map<String, JsonValue> members = sorted ? object.members() : object.written();
-    for (Map.Entry<String, JsonValue> member : members.entrySet()) {
+    for (JsonField member : sorted ? object.byName : object.asWritten) {
       out.ascii(before);
       newLine();
       quoted(member.getKey());

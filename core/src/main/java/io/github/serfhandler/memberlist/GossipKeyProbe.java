@@ -75,9 +75,8 @@ public final class GossipKeyProbe {
     agents.forEach(
         (name, address) -> connections.put(name, send(address, samples.apply(name), end)));
     Map<K, byte[]> errors = new HashMap<>();
-    connections.forEach(
-        (name, connection) ->
-            receiveError(connection, end).ifPresent(error -> errors.put(name, error)));
+    connections.forEach((name, connection) ->
+        receiveError(connection, end).ifPresent(error -> errors.put(name, error)));
     return errors;
   }
 

@@ -124,23 +124,22 @@ public final class MemberPorts implements AutoCloseable {
       log.log(Level.DEBUG, "too many large messages are queued; dropping a message to " + to);
       return;
     }
-    connections.execute(
-        () -> {
-          try {
-            Optional<byte[]> secret =
-                System.nanoTime() - begin < TIMEOUT.toNanos() ? key.get() : Optional.empty();
-            if (secret.isPresent()) {
-              byte[] unused =
-                  TimedExchange.run(to, SerfMessage.stream(bytes, secret.get()), 1, TIMEOUT);
-            }
-          } catch (IOException e) {
-            failed(to, e);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          } finally {
-            queueCapacity.release(bytes.length);
-          }
-        });
+    connections.execute(() -> {
+      try {
+        Optional<byte[]> secret =
+            System.nanoTime() - begin < TIMEOUT.toNanos() ? key.get() : Optional.empty();
+        if (secret.isPresent()) {
+          byte[] unused =
+              TimedExchange.run(to, SerfMessage.stream(bytes, secret.get()), 1, TIMEOUT);
+        }
+      } catch (IOException e) {
+        failed(to, e);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      } finally {
+        queueCapacity.release(bytes.length);
+      }
+    });
   }
 
   private void failed(InetSocketAddress to, Exception reason) {

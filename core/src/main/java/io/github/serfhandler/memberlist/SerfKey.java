@@ -1,6 +1,5 @@
 package io.github.serfhandler.memberlist;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.KeyResponse;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
@@ -21,7 +20,9 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,15 +69,18 @@ public final class SerfKey {
   private final Ping ping;
   private final LongSupplier nanoTime;
 
-  /** The keys that may be primary, the most likely first. */
-  @GuardedBy("this")
-  private List<byte[]> candidates = List.of();
-
   /** A key, and when a ping showed that it is primary. */
   private record Confirmation(Payload key, long time) {}
 
-  /** Null if no key is confirmed. */
-  private volatile @Nullable Confirmation confirmation;
+  /**
+   * What is known about the keys.
+   *
+   * @param candidates the keys that may be primary, the most likely first
+   * @param confirmation null if no key is confirmed
+   */
+  private record Keys(List<byte[]> candidates, @Nullable Confirmation confirmation) {}
+
+  private final AtomicReference<Keys> known = new AtomicReference<>(new Keys(List.of(), null));
 
   /** The key file of an earlier release, if it could not be deleted; otherwise null. */
   private volatile @Nullable Path leftover;
@@ -101,11 +105,7 @@ public final class SerfKey {
     StateFile file = new StateFile(store, confDir, LEGACY_FILE, log);
     List<byte[]> saved =
         file.read(List.of(), json -> List.of(decoded(json.required("key").asText())));
-    synchronized (this) {
-      if (candidates.isEmpty()) {
-        offer(saved);
-      }
-    }
+    known.updateAndGet(keys -> keys.candidates.isEmpty() ? new Keys(saved, null) : keys);
     file.remove();
     if (exists(path)) {
       leftover = path;
@@ -144,27 +144,29 @@ public final class SerfKey {
    *     and must not wait for a disk
    * @throws IOException if the agent does not respond in time; the known keys are kept
    */
-  public synchronized Optional<byte[]> primary(
-      InetSocketAddress agent, Supplier<List<byte[]>> keyring) throws IOException {
+  public Optional<byte[]> primary(InetSocketAddress agent, Supplier<List<byte[]>> keyring)
+      throws IOException {
     long now = nanoTime.getAsLong();
-    Optional<byte[]> known = confirmed(keyring);
-    if (known.isPresent()) {
-      return known;
+    Optional<byte[]> confirmed = confirmed(keyring);
+    if (confirmed.isPresent()) {
+      return confirmed;
     }
-    List<byte[]> keys = candidates.isEmpty() ? keyring.get() : candidates;
+    Keys before = Objects.requireNonNull(known.get());
+    List<byte[]> keys = before.candidates.isEmpty() ? keyring.get() : before.candidates;
     if (keys.isEmpty()) {
       return Optional.empty();
     }
     byte[] response = ping.send(agent, keys.get(0));
     Optional<byte[]> key = keyOf(response, keys).or(() -> keyOf(response, keyring.get()));
-    candidates = key.stream().toList();
-    confirmation = key.map(one -> new Confirmation(Payload.of(one), now)).orElse(null);
+    Confirmation confirmation = key.map(one -> new Confirmation(Payload.of(one), now)).orElse(null);
+    // Keys that another thread has offered or confirmed during the ping take precedence.
+    known.compareAndSet(before, new Keys(key.stream().toList(), confirmation));
     return key;
   }
 
   /** Like {@link #primary}, but returns empty if a ping is necessary, and never waits for one. */
   public Optional<byte[]> confirmed(Supplier<List<byte[]>> keyring) {
-    Confirmation last = confirmation;
+    Confirmation last = Objects.requireNonNull(known.get()).confirmation;
     long now = nanoTime.getAsLong();
     if (last == null || now - last.time > CONFIRMED_BY_FILE_NANOS) {
       return Optional.empty();
@@ -184,9 +186,8 @@ public final class SerfKey {
   }
 
   /** Replaces the known keys. None of them is used before {@link #primary} has confirmed it. */
-  public synchronized void offer(List<byte[]> keys) {
-    candidates = keys;
-    confirmation = null;
+  public void offer(List<byte[]> keys) {
+    known.set(new Keys(keys, null));
   }
 
   /** Lists the keys of the cluster. This is a query to which all members respond. */

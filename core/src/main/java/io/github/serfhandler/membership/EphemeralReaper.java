@@ -19,6 +19,7 @@ import io.github.serfhandler.memberlist.SerfPing;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.ReactiveWorker;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
@@ -189,6 +190,10 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
     return problems.get();
   }
 
+  public Input problemChanges() {
+    return problems;
+  }
+
   /** Forgets the expired nodes that Serf does not list, and returns those that it still lists. */
   private List<Node> expire(Snapshot current) {
     KnownNodes known = memory.known();
@@ -205,15 +210,14 @@ public final class EphemeralReaper implements SnapshotListener, AutoCloseable {
         .filter(name -> catalog.node(name).isEmpty())
         .forEach(name -> memory.update(nodes -> nodes.without(name)));
     return catalog.nodes().stream()
-        .filter(
-            node ->
-                switch (node.status()) {
-                  case FAILED -> expired.contains(node.name());
-                  case LEFT ->
-                      expired.contains(node.name())
-                          || (node.isEphemeral() && !known.nodes().containsKey(node.name()));
-                  default -> false;
-                })
+        .filter(node ->
+            switch (node.status()) {
+              case FAILED -> expired.contains(node.name());
+              case LEFT ->
+                  expired.contains(node.name())
+                      || (node.isEphemeral() && !known.nodes().containsKey(node.name()));
+              default -> false;
+            })
         .toList();
   }
 

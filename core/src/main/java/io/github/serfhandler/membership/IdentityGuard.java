@@ -7,6 +7,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
@@ -241,6 +242,10 @@ public final class IdentityGuard {
   /** Returns the name conflict that keeps this node out of the cluster, if there is one. */
   public List<Problem> problems() {
     return problems.get();
+  }
+
+  public Input problemChanges() {
+    return problems;
   }
 
   /** Returns whether this node belongs to a cluster, but has no record of any other member. */

@@ -26,6 +26,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -74,8 +75,7 @@ public final class JoinEndpoint {
   @GuardedBy("this")
   private final RateLimiter logLimit;
 
-  @GuardedBy("this")
-  private long unlogged;
+  private final AtomicLong unlogged = new AtomicLong();
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Members members;
@@ -200,20 +200,27 @@ public final class JoinEndpoint {
     return new Member(member.name(), member.addr(), member.port(), Map.of(), MemberStatus.LEFT);
   }
 
-  private synchronized JsonObject.Builder refuse(Refusal refusal, InetAddress client, String why) {
+  private synchronized boolean mayLog() {
     long now = scheduler.nanoTime();
-    if (logLimit.waitAt(now) > 0) {
-      unlogged++;
-    } else {
+    boolean hasRoom = logLimit.waitAt(now) <= 0;
+    if (hasRoom) {
       logLimit.add(1, now);
+    }
+    return hasRoom;
+  }
+
+  private JsonObject.Builder refuse(Refusal refusal, InetAddress client, String why) {
+    if (mayLog()) {
+      long earlier = unlogged.getAndSet(0);
       log.log(
           Level.WARNING,
           "refused a join from %s%s: %s"
               .formatted(
                   Addresses.text(client),
-                  unlogged == 0 ? "" : " (and " + unlogged + " earlier ones that were not logged)",
+                  earlier == 0 ? "" : " (and " + earlier + " earlier ones that were not logged)",
                   why));
-      unlogged = 0;
+    } else {
+      unlogged.incrementAndGet();
     }
     return JsonObject.builder().put("refusal", refusal.name());
   }

@@ -38,8 +38,7 @@ public final class KeyringFile {
   @GuardedBy("this")
   private long flushed;
 
-  @GuardedBy("this")
-  private String error = "";
+  private volatile String error = "";
 
   private KeyringFile(Path path, Keyring keyring) {
     this.path = path;
@@ -70,8 +69,12 @@ public final class KeyringFile {
    * Reads the file again, and returns its keys or else the last valid ones. The file becomes an
    * input of the current task; see {@link FileEvents}.
    */
-  public synchronized Keyring current() {
+  public Keyring current() {
     FileEvents.track(path);
+    return read();
+  }
+
+  private synchronized Keyring read() {
     try (FileInputStream in = new FileInputStream(path.toFile())) {
       byte[] bytes = in.readNBytes(MAX_BYTES);
       Keyring read = Arrays.equals(bytes, parsed) ? keyring : parse(bytes, path);
@@ -90,18 +93,19 @@ public final class KeyringFile {
   }
 
   /** Returns a problem if the file cannot be read. */
-  public synchronized List<Problem> readProblems() {
+  public List<Problem> readProblems() {
     Keyring unused = current();
-    return error.isEmpty()
+    String reason = error;
+    return reason.isEmpty()
         ? List.of()
         : List.of(
             Problem.critical(ProblemCode.KEYRING_UNREADABLE, "cannot read the gossip keyring")
-                .because(error + "; the Serf agent may be unable to restart")
+                .because(reason + "; the Serf agent may be unable to restart")
                 .fix("restore it by running serf-handler join with a new token from another node"));
   }
 
   /** Returns a note during a rotation, and a warning once it has made no progress for a minute. */
-  public synchronized List<Problem> rotationProblems() {
+  public List<Problem> rotationProblems() {
     if (!current().isRotating()) {
       return List.of();
     }

@@ -72,14 +72,13 @@ public record NodeIdentity(
             .put("name", name)
             .put("hardware", JsonArray.ofTexts(hardware.stream().sorted().toList()))
             .put("joined", hasJoined);
-    origin.ifPresent(
-        one ->
-            json.put(
-                "origin",
-                json(one.address)
-                    .put("since", one.since.toString())
-                    .put("confirmed", one.isConfirmed)
-                    .build()));
+    origin.ifPresent(one ->
+        json.put(
+            "origin",
+            json(one.address)
+                .put("since", one.since.toString())
+                .put("confirmed", one.isConfirmed)
+                .build()));
     return json.build().compact() + "\n";
   }
 
@@ -97,12 +96,11 @@ public record NodeIdentity(
         Set.copyOf(Json.texts(json.required("hardware"))),
         json.required("joined").asBoolean(),
         json.member("origin")
-            .map(
-                one ->
-                    new Origin(
-                        parseAddress(one),
-                        Instant.parse(one.required("since").asText()),
-                        one.required("confirmed").asBoolean())));
+            .map(one ->
+                new Origin(
+                    parseAddress(one),
+                    Instant.parse(one.required("since").asText()),
+                    one.required("confirmed").asBoolean())));
   }
 
   private static InetSocketAddress parseAddress(JsonValue json) {

@@ -126,11 +126,10 @@ public final class NodeRemovals implements AutoCloseable {
     Duration delay = INTERVAL.plusMillis(ThreadLocalRandom.current().nextLong(INTERVAL.toMillis()));
     try (SerfClient client = clients.get()) {
       List<Member> members =
-          worker.interruptibly(
-              () -> {
-                Thread.sleep(delay.toMillis());
-                return client.members();
-              });
+          worker.interruptibly(() -> {
+            Thread.sleep(delay.toMillis());
+            return client.members();
+          });
       pending.keySet().forEach(name -> remove(name, members, client));
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot remove a node yet: " + e.getMessage());
@@ -156,11 +155,10 @@ public final class NodeRemovals implements AutoCloseable {
 
   private static boolean isFormerName(Member member, List<Member> members) {
     return members.stream()
-        .anyMatch(
-            other ->
-                other.status() == MemberStatus.ALIVE
-                    && !other.name().equals(member.name())
-                    && NameClaim.gossipPort(other).equals(NameClaim.gossipPort(member)));
+        .anyMatch(other ->
+            other.status() == MemberStatus.ALIVE
+                && !other.name().equals(member.name())
+                && NameClaim.gossipPort(other).equals(NameClaim.gossipPort(member)));
   }
 
   @Override

@@ -179,11 +179,10 @@ public final class Reconnector implements SnapshotListener, AutoCloseable {
         .filter(one -> now - one.getValue() >= LEAVE_NANOS)
         .limit(MAX_TRIED)
         .takeWhile(one -> mayBroadcast())
-        .forEach(
-            one -> {
-              one.setValue(now); // The refutation can be lost, like any other gossip.
-              send(one.getKey(), client -> client.forceLeave(one.getKey(), false));
-            });
+        .forEach(one -> {
+          one.setValue(now); // The refutation can be lost, like any other gossip.
+          send(one.getKey(), client -> client.forceLeave(one.getKey(), false));
+        });
     return open.stream().limit(MAX_TRIED).anyMatch(one -> join(one.getKey(), one.getValue()));
   }
 

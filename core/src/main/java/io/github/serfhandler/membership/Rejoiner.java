@@ -13,6 +13,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
 import io.github.serfhandler.schedule.Scheduler;
@@ -289,6 +290,10 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   /** Returns why this node has not found its cluster, if its known nodes cannot show that. */
   public List<Problem> problems() {
     return problems.get();
+  }
+
+  public Input problemChanges() {
+    return problems;
   }
 
   private long reset() {

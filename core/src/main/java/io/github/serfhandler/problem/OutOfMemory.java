@@ -1,5 +1,6 @@
 package io.github.serfhandler.problem;
 
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +42,12 @@ public final class OutOfMemory {
 
   /** Returns whether the last error, or an earlier process's at this epoch time, is recent. */
   public static boolean isRecent(long earlierMillis) {
-    ERRORS.track();
     long last = occurredAt == 0 ? earlierMillis : occurredAt;
     return Math.abs(System.currentTimeMillis() - last) < SHOWN_MILLIS;
+  }
+
+  public static Input errors() {
+    return ERRORS;
   }
 
   /** Returns the problem that the named process has exhausted its heap. */

@@ -164,7 +164,8 @@ public enum ProblemCode {
   CONFIG_NOT_COMPARED(149, Kind.CONFIG),
   API_CLIENT_REJECTED(150, Kind.MACHINE),
   API_UNSUPPORTED(151, Kind.MACHINE),
-  NODE_REBOOTING(152, Kind.NODE);
+  NODE_REBOOTING(152, Kind.NODE),
+  CHANGE_SET_SPLIT(153, Kind.CONFIG);
 
   private final int number;
   private final Kind kind;

@@ -1,6 +1,5 @@
 package io.github.serfhandler.problem;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.schedule.Reactions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,7 +10,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Debounces the problems of a component by reporting only those that have persisted for a grace
- * period. Thread-safe.
+ * period. Not thread-safe.
  *
  * <p>Many problems resolve themselves within a second or two: a reload succeeds on the second
  * attempt, the Serf agent is restarting, or a new version is still propagating. These should not
@@ -22,7 +21,6 @@ public final class ProblemGracePeriod {
   private final LongSupplier nanoTime;
 
   /** When each problem was first seen, by each of its {@link #keys}. */
-  @GuardedBy("this")
   private Map<String, Long> seen = Map.of();
 
   public ProblemGracePeriod(Duration gracePeriod, LongSupplier nanoTime) {
@@ -31,7 +29,7 @@ public final class ProblemGracePeriod {
   }
 
   /** Returns the problems that every call has found for at least the grace period. */
-  public synchronized List<Problem> lasting(List<Problem> found) {
+  public List<Problem> lasting(List<Problem> found) {
     long now = nanoTime.getAsLong();
     Map<String, Long> before = seen;
     Map<String, Long> next = new HashMap<>();

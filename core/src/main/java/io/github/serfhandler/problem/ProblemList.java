@@ -1,9 +1,9 @@
 package io.github.serfhandler.problem;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.MetricSink;
@@ -24,7 +24,8 @@ import java.util.function.Supplier;
 
 /**
  * Collects all current problems, worst first. Each call of {@link #evaluate} polls every registered
- * component. Thread-safe.
+ * component. That method and {@link #restore} are confined to one thread at a time, and any thread
+ * may read the results.
  *
  * <p>Identical problems on several nodes are merged. A problem keeps its detection time for as long
  * as it persists, even across a restart. If several nodes detect the same problem, all of them show
@@ -58,11 +59,9 @@ public final class ProblemList {
   private final Map<String, Supplier<List<Problem>>> others = new ConcurrentSkipListMap<>();
 
   /** The detection time of each problem, by each of its {@link #keys}. */
-  @GuardedBy("this")
   private Map<String, Long> times = new HashMap<>();
 
   /** The saved problems of failing requests that have not been detected again yet. */
-  @GuardedBy("this")
   private final Map<String, Problem> awaited = new HashMap<>();
 
   private final Tracked<List<Problem>> last = new Tracked<>(List.of());
@@ -114,7 +113,7 @@ public final class ProblemList {
   }
 
   /** Adopts the detection times of saved problems, for those that still exist. */
-  public synchronized void restore(List<Problem> saved) {
+  public void restore(List<Problem> saved) {
     for (Problem problem : saved) {
       if (!problem.code().isOfRequests()) {
         times.putIfAbsent(problem.identity(), problem.since());
@@ -143,7 +142,6 @@ public final class ProblemList {
   }
 
   /** Returns a problem's detection time, and adds the times of its keys to {@code next}. */
-  @GuardedBy("this")
   private long track(Problem problem, long first, Map<String, Long> next) {
     long since = Long.MAX_VALUE;
     for (String key : keys(problem)) {
@@ -163,7 +161,7 @@ public final class ProblemList {
    *
    * @param self the name of this node; empty if it is not known yet
    */
-  public synchronized List<Problem> evaluate(String self) {
+  public List<Problem> evaluate(String self) {
     Map<Problem, Problem> found = new LinkedHashMap<>();
     List<String> here = self.isEmpty() ? List.of() : List.of(self);
     for (Supplier<List<Problem>> part : own.values()) {
@@ -236,6 +234,10 @@ public final class ProblemList {
    */
   public List<Problem> lastOwn() {
     return lastOwn.get();
+  }
+
+  public Input changes() {
+    return Input.anyOf(last, lastOwn);
   }
 
   /** Serializes problems in the format of the status file. */

@@ -1,12 +1,14 @@
 package io.github.serfhandler.problem;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Trigger;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /**
@@ -25,8 +27,7 @@ public final class RecentIncidents {
   private final LongSupplier nanoTime;
 
   /** When each problem last occurred. */
-  @GuardedBy("this")
-  private final Map<Problem, Long> occurred = new LinkedHashMap<>();
+  private final AtomicReference<Map<Problem, Long>> occurred = new AtomicReference<>(Map.of());
 
   /** Creates an empty list; {@code nanoTime} is a clock like {@link System#nanoTime}. */
   public RecentIncidents(LongSupplier nanoTime) {
@@ -34,14 +35,19 @@ public final class RecentIncidents {
   }
 
   /** Records an incident that has just occurred. */
-  public synchronized void add(Incident incident) {
-    expire();
+  public void add(Incident incident) {
+    occurred.updateAndGet(last -> with(incident, last));
+    changes.fire();
+  }
+
+  private Map<Problem, Long> with(Incident incident, Map<Problem, Long> last) {
+    Map<Problem, Long> next = recent(last);
     Severity severity = incident.isLoss() ? Severity.WARNING : Severity.NOTE;
     Problem problem = problem(severity, incident.code(), incident.summary());
-    boolean hasRoom = occurred.size() < MAX_SUMMARIES || occurred.containsKey(problem);
+    boolean hasRoom = next.size() < MAX_SUMMARIES || next.containsKey(problem);
     Problem shown = hasRoom ? problem : problem(severity, ProblemCode.MORE_INCIDENTS, MORE);
-    occurred.put(shown, nanoTime.getAsLong());
-    changes.fire();
+    next.put(shown, nanoTime.getAsLong());
+    return next;
   }
 
   private static Problem problem(Severity severity, ProblemCode code, String summary) {
@@ -51,15 +57,18 @@ public final class RecentIncidents {
   }
 
   /** Returns the incidents of the last ten minutes. */
-  public synchronized List<Problem> problems() {
-    changes.track();
-    expire();
-    return List.copyOf(occurred.keySet());
+  public List<Problem> problems() {
+    return List.copyOf(recent(Objects.requireNonNull(occurred.get())).keySet());
   }
 
-  @GuardedBy("this")
-  private void expire() {
+  public Input problemChanges() {
+    return changes;
+  }
+
+  private Map<Problem, Long> recent(Map<Problem, Long> all) {
     long now = nanoTime.getAsLong();
-    occurred.values().removeIf(time -> now - time >= SHOWN_FOR.toNanos());
+    Map<Problem, Long> recent = new LinkedHashMap<>(all);
+    recent.values().removeIf(time -> now - time >= SHOWN_FOR.toNanos());
+    return recent;
   }
 }

@@ -154,34 +154,33 @@ public final class NginxRenderer implements Renderer {
     declared.forEach(name -> services.putIfAbsent(name, List.of()));
     written.ifPresent(before -> before.addTo(services, name -> scope.has(name.product())));
     out.ascii(HEADER);
-    services.forEach(
-        (name, instances) -> {
-          out.ascii("upstream ").ascii(name.caseless()).ascii(" {\n");
-          if (options.zone()) {
-            int size = ZONE_KIB + SERVER_KIB * instances.size();
-            out.ascii("    zone ").ascii(name.caseless()).ascii(" ").number(size).ascii("k;\n");
-          }
-          if (!options.method().isEmpty()) {
-            out.ascii("    ").ascii(options.method()).ascii(";\n");
-          }
-          if (instances.isEmpty()) {
-            out.ascii("    server 127.0.0.1:1 down;\n");
-          }
-          Set<Instance> down = new HashSet<>(snapshot.view().down(name.product(), name.service()));
-          for (Instance instance : instances) {
-            int weight = down.contains(instance) ? 0 : instance.source().weight();
-            out.ascii("    server ").endpoint(instance.addr(), instance.port());
-            if (weight == 0) {
-              out.ascii(" down;\n");
-            } else {
-              out.ascii(" weight=").number(weight).ascii(";\n");
-            }
-          }
-          // nginx requires keepalive to come after the load-balancing method.
-          if (options.keepalive() > 0) {
-            out.ascii("    keepalive ").number(options.keepalive()).ascii(";\n");
-          }
-          out.ascii("}\n");
-        });
+    services.forEach((name, instances) -> {
+      out.ascii("upstream ").ascii(name.caseless()).ascii(" {\n");
+      if (options.zone()) {
+        int size = ZONE_KIB + SERVER_KIB * instances.size();
+        out.ascii("    zone ").ascii(name.caseless()).ascii(" ").number(size).ascii("k;\n");
+      }
+      if (!options.method().isEmpty()) {
+        out.ascii("    ").ascii(options.method()).ascii(";\n");
+      }
+      if (instances.isEmpty()) {
+        out.ascii("    server 127.0.0.1:1 down;\n");
+      }
+      Set<Instance> down = new HashSet<>(snapshot.view().down(name.product(), name.service()));
+      for (Instance instance : instances) {
+        int weight = down.contains(instance) ? 0 : instance.source().weight();
+        out.ascii("    server ").endpoint(instance.addr(), instance.port());
+        if (weight == 0) {
+          out.ascii(" down;\n");
+        } else {
+          out.ascii(" weight=").number(weight).ascii(";\n");
+        }
+      }
+      // nginx requires keepalive to come after the load-balancing method.
+      if (options.keepalive() > 0) {
+        out.ascii("    keepalive ").number(options.keepalive()).ascii(";\n");
+      }
+      out.ascii("}\n");
+    });
   }
 }

@@ -179,11 +179,10 @@ public final class RetainedSections {
 
   private String text() {
     StringBuilder text = new StringBuilder(presences.size() * 40);
-    presences.forEach(
-        (name, presence) -> {
-          text.append(name).append(' ').append(presence.from);
-          text.append(presence.to == Presence.NOW ? "" : " " + presence.to).append('\n');
-        });
+    presences.forEach((name, presence) -> {
+      text.append(name).append(' ').append(presence.from);
+      text.append(presence.to == Presence.NOW ? "" : " " + presence.to).append('\n');
+    });
     return text.toString();
   }
 

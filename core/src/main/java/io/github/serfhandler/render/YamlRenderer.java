@@ -62,11 +62,10 @@ public final class YamlRenderer implements Renderer {
     out.ascii(labels.meta().isEmpty() ? "" : "\n    meta:");
     labels
         .meta()
-        .forEach(
-            (name, value) -> {
-              boolean isLong = name.length() > MAX_PLAIN_KEY;
-              PlainScalars.write(name, out.ascii(isLong ? "\n      ? " : "\n      "));
-              PlainScalars.write(value, out.ascii(isLong ? "\n      : " : ": "));
-            });
+        .forEach((name, value) -> {
+          boolean isLong = name.length() > MAX_PLAIN_KEY;
+          PlainScalars.write(name, out.ascii(isLong ? "\n      ? " : "\n      "));
+          PlainScalars.write(value, out.ascii(isLong ? "\n      : " : ": "));
+        });
   }
 }

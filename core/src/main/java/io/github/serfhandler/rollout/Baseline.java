@@ -6,6 +6,8 @@ import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
 import io.github.serfhandler.haproxy.traffic.RequestCounts;
 import io.github.serfhandler.haproxy.traffic.RequestHistory;
+import io.github.serfhandler.rollout.UpdateWatches.Batch;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 
 /**
  * The requests to one service before a rolling update. They are kept by node, because an instance
@@ -23,7 +26,7 @@ final class Baseline {
   /** The evidence that a recent period, or a group of nodes, differs from the rest. */
   private static final double DIFFERENT = 4;
 
-  /** The additional share of successful requests that outranks all other effects. */
+  /** The additional share of successful requests that makes a version a repair. */
   private static final double MIN_GAIN = 0.03;
 
   /**
@@ -34,6 +37,17 @@ final class Baseline {
    */
   record Past(RequestCounts usual, RequestCounts latest, boolean wasOutlier, long stagedAt) {}
 
+  /** A node that has the version, with its instances of the service. */
+  record Updated(Batch batch, List<InstanceTraffic> instances, Past past) {}
+
+  /**
+   * The input of a {@link BatchComparison}. It is valid until the next sample.
+   *
+   * @param unchanged the instances without the version, except outliers
+   */
+  record Observations(
+      List<Updated> updated, List<InstanceTraffic> unchanged, Baseline baseline, long now) {}
+
   /** The requests to all instances except outliers, before the first batch. */
   private RequestCounts service;
 
@@ -43,7 +57,7 @@ final class Baseline {
   /** Whether errors from before the update have ended by themselves. */
   private boolean hasRecovered;
 
-  final long start;
+  private final long start;
 
   private final Set<String> outliers = new HashSet<>();
   private final Map<String, Past> nodes = new HashMap<>();
@@ -54,19 +68,39 @@ final class Baseline {
     instances.stream()
         .filter(one -> one.wasOutlierAt(start))
         .forEach(one -> outliers.add(one.alias()));
-    service = before(instances.stream().filter(one -> !wasOutlier(one.alias())).toList(), start);
+    service =
+        before(instances.stream().filter(one -> !outliers.contains(one.alias())).toList(), start);
   }
 
-  /** Returns whether a node was failing before the first batch. */
-  boolean wasOutlier(String node) {
-    return outliers.contains(node);
+  /**
+   * Sorts the instances by version, and records the past of the nodes that have just been updated.
+   *
+   * @param batches the batch of each updated node, by alias
+   */
+  Observations observe(
+      Collection<InstanceTraffic> instances, Map<String, Batch> batches, long now) {
+    List<Updated> updated = new ArrayList<>();
+    List<InstanceTraffic> unchanged = new ArrayList<>();
+    instances.stream()
+        .collect(Collectors.groupingBy(InstanceTraffic::alias))
+        .forEach((node, own) -> {
+          Batch batch = batches.get(node);
+          if (batch != null) {
+            updated.add(new Updated(batch, own, past(node, own, batch.stagedAt)));
+          } else if (!outliers.contains(node)
+              && own.stream().noneMatch(InstanceTraffic::isOutlier)) {
+            unchanged.addAll(own);
+          }
+        });
+    refresh(unchanged, now);
+    return new Observations(updated, unchanged, this, now);
   }
 
   /**
    * Returns the past of an updated node. If it stages the version again, only the latest part
    * changes.
    */
-  Past of(String node, List<InstanceTraffic> instances, long stagedAt) {
+  private Past past(String node, List<InstanceTraffic> instances, long stagedAt) {
     Past past = nodes.get(node);
     if (past != null && past.stagedAt == stagedAt) {
       return past;
@@ -95,7 +129,7 @@ final class Baseline {
   }
 
   /** Replaces the past once instances without the version show that it no longer applies. */
-  void refresh(List<InstanceTraffic> unchanged, long now) {
+  private void refresh(List<InstanceTraffic> unchanged, long now) {
     RequestCounts recent = InstanceTraffic.sum(unchanged, now - 9 * SECOND, now);
     if (isBetter(recent, service) && isBetter(recent, before(unchanged, start))) {
       service = recent;
@@ -107,10 +141,14 @@ final class Baseline {
   /** Returns whether errors have given way to 2xx responses, or most responses have become 2xx. */
   static boolean isBetter(RequestCounts own, RequestCounts other) {
     double gain = without2xx(other).share() - without2xx(own).share();
-    boolean hasFewerErrors = other.forClients().share() - own.forClients().share() >= MIN_GAIN;
+
     return !without2xx(own).isEmpty()
-        && gain >= (hasFewerErrors ? MIN_GAIN : 0.5)
+        && gain >= (hasFewerErrors(own, other) ? MIN_GAIN : 0.5)
         && without2xx(other).evidenceAbove(without2xx(own)) >= Effect.STRONG;
+  }
+
+  static boolean hasFewerErrors(RequestCounts own, RequestCounts other) {
+    return other.forClients().share() - own.forClients().share() >= MIN_GAIN;
   }
 
   private static FailureRate without2xx(RequestCounts counts) {

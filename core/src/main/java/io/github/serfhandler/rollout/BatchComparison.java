@@ -8,13 +8,14 @@ import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
 import io.github.serfhandler.haproxy.traffic.OutlierDetector;
 import io.github.serfhandler.haproxy.traffic.RequestCounts;
 import io.github.serfhandler.haproxy.traffic.RequestHistory;
-import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.rollout.Baseline.Observations;
+import io.github.serfhandler.rollout.Baseline.Updated;
+import io.github.serfhandler.rollout.Finding.Kind;
 import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
-import io.github.serfhandler.rollout.RequestReport.Finding;
+import io.github.serfhandler.rollout.RequestReport.NodeState;
 import io.github.serfhandler.rollout.RequestReport.State;
 import io.github.serfhandler.rollout.UpdateWatches.Batch;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,12 +26,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * Compares the updated instances of one service with their past and with the other instances, for
- * one query. Not thread-safe.
+ * Compares the updated instances of one service with their past and with the other instances.
+ * {@link #compare} only reads its input, and returns what the load balancer should report and do.
  *
  * <p>Each {@link Effect} is sought in these groups:
  *
@@ -42,8 +43,10 @@ import java.util.stream.IntStream;
  *   <li>For errors, also all requests of the service's clients, against their past alone.
  * </ul>
  *
- * <p>No regression is reported while the updated instances serve more of their requests than the
- * old version does, or if that served next to none.
+ * <p>An exemption downgrades a finding to {@link Kind#EXCUSED}, and never deletes it. It applies if
+ * the operator has accepted the effect, if the old version served next to no request, or if the
+ * version is a repair, with which clearly more requests succeed. A repair never excuses more errors
+ * than before: if 304 responses become 200, slower responses are excused, but new errors are not.
  *
  * <p>Windows from 3 s to 2 minutes are examined, so that a busy service is judged quickly and a
  * quiet one at all. A regression is certain if it is significant and shows in each third of a
@@ -71,6 +74,25 @@ final class BatchComparison {
   /** With this share of errors, a service has nothing left to lose. */
   private static final double OUTAGE_SHARE = 0.95;
 
+  /**
+   * The outcome of a comparison.
+   *
+   * @param findings the worst finding of each sort
+   * @param report the counts of the current batch; empty if there is nothing to report
+   * @param hasBatch whether the load balancer knows an instance of the current batch
+   * @param isBatchIdle whether only other instances get requests, as with sticky cookies after a
+   *     drain
+   * @param retries the outliers whose next trial should begin soon
+   * @param bypasses the instances whose sticky clients should go elsewhere for a moment
+   */
+  record Result(
+      List<Finding> findings,
+      Optional<RequestReport> report,
+      boolean hasBatch,
+      boolean isBatchIdle,
+      List<InstanceTraffic> retries,
+      List<InstanceTraffic> bypasses) {}
+
   /** Instances whose requests are added up. Each window is summed only once. */
   private class Group {
     final List<InstanceTraffic> instances = new ArrayList<>();
@@ -97,27 +119,34 @@ final class BatchComparison {
   /** The recent requests to all updated instances, since they became healthy. */
   private RequestCounts served = RequestCounts.NONE;
 
-  private final List<Regression> found = new ArrayList<>();
-  private Finding worst = Finding.NONE;
+  private final List<Finding> found = new ArrayList<>();
+  private final List<InstanceTraffic> retries = new ArrayList<>();
+  private NodeState worst = NodeState.NONE;
   private FailureRate seen = FailureRate.NONE;
   private boolean isBatchUsed;
 
-  /** Groups the instances, and lets them {@linkplain UpdatedNode#applyTo follow} the update. */
-  BatchComparison(
-      ServiceTraffic traffic,
-      Collection<InstanceTraffic> instances,
+  /** Compares the instances of a service while {@code current} is the latest batch. */
+  static Result compare(
+      String service,
+      Observations instances,
+      ClientResults clients,
+      Batch current,
+      TrafficQuery query) {
+    return new BatchComparison(service, instances, clients, current, query.accepted())
+        .result(query.control().isPresent());
+  }
+
+  private BatchComparison(
+      String service,
+      Observations instances,
       ClientResults results,
-      UpdateWatches.Watch watch,
-      TrafficQuery query,
-      long now) {
-    long start = watch.batches.firstEntry().getValue().stagedAt;
-    this.service = traffic.service();
-    this.current = watch.batches.lastEntry().getValue();
-    this.baseline =
-        watch.baselines.computeIfAbsent(
-            traffic, first -> new Baseline(instances, results.history, start));
-    this.accepted = query.accepted();
-    this.now = now;
+      Batch current,
+      AcceptedEffects accepted) {
+    this.service = service;
+    this.current = current;
+    this.baseline = instances.baseline();
+    this.accepted = accepted;
+    this.now = instances.now();
     this.clients =
         new Group() {
           @Override
@@ -127,41 +156,14 @@ final class BatchComparison {
             return new RequestCounts(rate.succeeded(), rate.failed(), 0, 0);
           }
         };
-    instances.stream()
-        .collect(Collectors.groupingBy(InstanceTraffic::alias))
-        .forEach(
-            (node, own) -> {
-              Batch batch = watch.nodes.get(node);
-              if (query.times().phase() == RequestQuery.Phase.ROLLED_BACK
-                  && (batch != null || node.equals(query.control()))) {
-                own.forEach(one -> one.forgetSince(baseline.start));
-              } else if (batch != null) {
-                add(node, own, batch);
-              } else if (!baseline.wasOutlier(node)
-                  && own.stream().noneMatch(InstanceTraffic::isOutlier)) {
-                unchanged.instances.addAll(own);
-              }
-            });
-    baseline.refresh(unchanged.instances, now);
+    unchanged.instances.addAll(instances.unchanged());
+    instances.updated().forEach(this::count);
+    instances.updated().forEach(this::judgeOutliers); // An exemption needs the counts of all nodes.
   }
 
-  private boolean isNoLoss() {
-    RequestCounts control = unchanged.last(LASTING_SECONDS);
-    return isNoLoss(baseline.clients) && (control.forClients().isEmpty() || isNoLoss(control));
-  }
-
-  private boolean isNoLoss(RequestCounts old) {
-    return old.withUnanswered().share() >= OUTAGE_SHARE || Baseline.isBetter(served, old);
-  }
-
-  private void add(String node, List<InstanceTraffic> instances, Batch batch) {
-    UpdatedNode times =
-        new UpdatedNode(
-            TimeUnit.NANOSECONDS.toMillis(now - batch.stagedAt),
-            TimeUnit.NANOSECONDS.toMillis(now - batch.warmAt),
-            RequestQuery.Phase.CURRENT);
-    Baseline.Past past = baseline.of(node, instances, batch.stagedAt);
-    instances.forEach(one -> times.applyTo(one, now));
+  private void count(Updated node) {
+    Batch batch = node.batch();
+    List<InstanceTraffic> instances = node.instances();
     // Earlier requests may have reached the old version, and a sample covers a second.
     long healthy = Math.max(0, now - batch.warmAt + TrafficQuery.WARM_UP.toNanos() - SECOND);
     served =
@@ -171,59 +173,138 @@ final class BatchComparison {
       seen = seen.plus(InstanceTraffic.sum(instances, batch.stagedAt, now).completed());
       isBatchUsed |= !InstanceTraffic.sum(instances, now - healthy, now).withUnanswered().isEmpty();
     }
-    if (!past.wasOutlier()) {
+    if (!node.past().wasOutlier()) {
       Group group = updated.computeIfAbsent(batch, first -> new Group());
       group.instances.addAll(instances);
-      group.past = group.past.plus(past.usual());
-      group.latest = group.latest.plus(past.latest());
-      instances.forEach(one -> addVerdict(one, times, past.usual()));
+      group.past = group.past.plus(node.past().usual());
+      group.latest = group.latest.plus(node.past().latest());
     }
   }
 
-  /** An ejected instance gets no requests that could be compared, so its verdict applies. */
-  private void addVerdict(InstanceTraffic one, UpdatedNode times, RequestCounts past) {
-    Finding finding = RequestReport.finding(one, times, past.completed(), now);
-    State state = finding.state();
-    if (state != State.NORMAL) {
-      RequestCounts all = one.history.between(times.stagedAt(now), now);
-      RequestCounts recent =
-          one.history.between(
-              one.lastVerdictAt() - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt());
-      Effect effect =
-          one.isHanging()
-                  || recent.unanswered() > recent.completed().failed()
-                  || (one.wasUnanswered() && recent.completed().failed() == 0)
-              ? Effect.SLOW
-              : Effect.ERRORS;
-      if (accepted.contains(service, effect)) {
-        state = State.NORMAL;
-      } else if (effect == Effect.SLOW && one.isOutlier()) {
-        // A cold instance responds late, and one that hangs does not respond at all.
-        long begin = now - Math.min(now - times.warmAt(now), LASTING_SECONDS * SECOND);
-        boolean hangs =
-            times.warmMillis() >= LASTING_SECONDS * 1000L
-                && one.history.between(begin, now).succeeded() == 0;
-        found.add(
-            new Regression(
-                service,
-                one.alias(),
-                effect,
-                hangs,
-                effect.rate(all),
-                baseline.reference(effect, past),
-                FailureRate.NONE,
-                /* isCompared= */ true));
-        if (now - one.lastVerdictAt() >= SMALL_RISE_SECONDS * SECOND) {
-          one.retrySoon();
-        }
-        state = State.UNDECIDED;
+  private void judgeOutliers(Updated node) {
+    UpdatedNode times =
+        new UpdatedNode(
+            TimeUnit.NANOSECONDS.toMillis(now - node.batch().stagedAt),
+            TimeUnit.NANOSECONDS.toMillis(now - node.batch().warmAt),
+            RequestQuery.Phase.CURRENT);
+    for (InstanceTraffic one : node.instances()) {
+      if (times.isWarmSinceVerdict(one, now)) {
+        retries.add(one);
+      }
+      if (!node.past().wasOutlier()) {
+        RequestCounts past = node.past().usual();
+        NodeState plain = RequestReport.nodeState(one, times, past.completed(), now);
+        State state =
+            plain.state() == State.NORMAL ? State.NORMAL : judge(one, plain.state(), times, past);
+        worst = worst.worse(new NodeState(one.alias(), state, plain.rate()));
       }
     }
-    worst = worst.worse(new Finding(one.alias(), state, finding.rate()));
   }
 
-  /** Returns the counts of the current batch; empty if there is nothing to report. */
-  Optional<RequestReport> report() {
+  /**
+   * An ejected instance gets no requests that could be compared, so its state applies, unless it
+   * becomes a finding.
+   */
+  private State judge(InstanceTraffic one, State state, UpdatedNode times, RequestCounts past) {
+    RequestCounts recent =
+        one.history.between(one.lastVerdictAt() - LARGE_RISE_SECONDS * SECOND, one.lastVerdictAt());
+    boolean isSlow =
+        one.isHanging()
+            || recent.unanswered() > recent.completed().failed()
+            || (one.wasUnanswered() && recent.completed().failed() == 0);
+    Effect effect = isSlow ? Effect.SLOW : Effect.ERRORS;
+    // A cold instance responds late, and one that hangs does not respond at all.
+    boolean hangs =
+        times.warmMillis() >= LASTING_SECONDS * 1000L
+            && one.history.between(now - LASTING_SECONDS * SECOND, now).succeeded() == 0;
+    Finding finding =
+        new Finding(
+            hangs ? Kind.CERTAIN : Kind.UNCERTAIN,
+            service,
+            effect,
+            Optional.of(one.alias()),
+            effect.rate(one.history.between(times.stagedAt(now), now)),
+            baseline.reference(effect, past),
+            FailureRate.NONE,
+            /* isCompared= */ true);
+    boolean isLate = isSlow && one.isOutlier() && !accepted.contains(service, effect);
+    if (isLate && now - one.lastVerdictAt() >= SMALL_RISE_SECONDS * SECOND) {
+      retries.add(one);
+    }
+    if (isLate || isExempt(finding)) {
+      found.add(finding);
+      return isExempt(finding) ? State.NORMAL : State.UNDECIDED;
+    }
+    return state;
+  }
+
+  private Result result(boolean hasControl) {
+    for (Effect effect : Effect.values()) {
+      search(effect);
+    }
+    FailureRate rate = clients.last(UNCOMPARED_SECONDS).forClients();
+    if (!updated.isEmpty()
+        && rate.share() >= OUTAGE_SHARE
+        && oldVersion().allMatch(BatchComparison::isDown)) {
+      FailureRate past = baseline.clients.forClients();
+      found.add(
+          new Finding(
+              Kind.OUTAGE,
+              service,
+              Effect.ERRORS,
+              Optional.empty(),
+              rate,
+              past,
+              FailureRate.NONE,
+              /* isCompared= */ false));
+    }
+    Set<List<Object>> sorts = new HashSet<>();
+    List<Finding> findings =
+        found.stream()
+            .map(one -> isExempt(one) ? one.as(Kind.EXCUSED) : one)
+            .sorted(Finding.WORST_FIRST)
+            .filter(one ->
+                sorts.add(
+                    List.of(one.effect(), one.isExcused(), one.isServiceWide(), one.isCompared())))
+            .toList();
+    int seconds = (int) (RequestHistory.within(now - current.stagedAt) / SECOND);
+    boolean isIdle = !isBatchUsed && !last(outsideBatch(), seconds).withUnanswered().isEmpty();
+    return new Result(
+        findings, report(), updated.containsKey(current), isIdle, retries, bypasses(hasControl));
+  }
+
+  private boolean isExempt(Finding finding) {
+    return accepted.contains(service, finding.effect())
+        || (finding.kind() != Kind.OUTAGE
+            && oldVersion().allMatch(old -> isDown(old) || isPartOfRepair(finding, old)));
+  }
+
+  /** Returns the requests before the update, and the recent ones at unchanged instances. */
+  private Stream<RequestCounts> oldVersion() {
+    RequestCounts control = unchanged.last(LASTING_SECONDS);
+    return control.forClients().isEmpty()
+        ? Stream.of(baseline.clients)
+        : Stream.of(baseline.clients, control);
+  }
+
+  private static boolean isDown(RequestCounts old) {
+    return old.withUnanswered().share() >= OUTAGE_SHARE;
+  }
+
+  /** Requests that pile up are errors that have not timed out yet. */
+  private boolean isPartOfRepair(Finding finding, RequestCounts old) {
+    boolean addsErrors =
+        switch (finding.effect()) {
+          case ERRORS -> finding.own().share() > old.withUnanswered().share();
+          case SLOW ->
+              Effect.seconds(finding.own()) >= PILE_UP_SECONDS
+                  && !Baseline.hasFewerErrors(served, old);
+          case REDIRECTS, CLIENT_ERRORS -> false;
+        };
+    return Baseline.isBetter(served, old) && !addsErrors;
+  }
+
+  private Optional<RequestReport> report() {
     Group batch = updated.getOrDefault(current, new Group());
     int seconds = Math.max(0, age(current));
     return seen.isEmpty() && worst.state() == State.NORMAL
@@ -231,67 +312,34 @@ final class BatchComparison {
         : Optional.of(
             new RequestReport(
                 service,
-                isNoLoss() ? Finding.NONE : worst,
+                worst,
                 seen,
                 batch.last(seconds).completed(),
                 baseline.reference(Effect.ERRORS, batch.past),
                 last(outsideBatch(), seconds).completed()));
   }
 
-  /** Returns whether the load balancer knows an instance of the current batch. */
-  boolean hasBatch() {
-    return updated.containsKey(current);
-  }
-
-  /** Returns whether only other instances get requests, as with sticky cookies after a drain. */
-  boolean isBatchIdle() {
-    int seconds = (int) (RequestHistory.within(now - current.stagedAt) / SECOND);
-    return !isBatchUsed && !last(outsideBatch(), seconds).withUnanswered().isEmpty();
-  }
-
   /**
-   * Moves some sticky clients if one version has lost all of its own, and nothing else would give
-   * it requests. The next batch would move those of the last unchanged node anyway, but too late.
+   * Some sticky clients must move if one version has lost all of its own, and nothing else would
+   * give it requests. The next batch would move those of the last unchanged node, but too late.
    *
    * @param hasControl whether a node has rolled back for comparison
    */
-  void shareClients(boolean hasControl) {
+  private List<InstanceTraffic> bypasses(boolean hasControl) {
     if (updated.isEmpty() || age(current) < 0) {
-      return;
+      return List.of();
     }
     Group first = updated.firstEntry().getValue();
     if (hasControl) {
-      if (unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE)) {
-        first.instances.get(0).requestBypass();
-      }
-    } else if (served.equals(RequestCounts.NONE)
-        && !first.latest.equals(RequestCounts.NONE)
-        && usable(List.of(unchanged)).stream().map(InstanceTraffic::alias).distinct().count()
-            == 1) {
-      unchanged.instances.forEach(InstanceTraffic::requestBypass);
+      boolean isIdle = unchanged.last(age(current) + LARGE_RISE_SECONDS).equals(RequestCounts.NONE);
+      return isIdle ? first.instances.subList(0, 1) : List.of();
     }
+    boolean isIdle = served.equals(RequestCounts.NONE) && !first.latest.equals(RequestCounts.NONE);
+    long nodes = usable(List.of(unchanged)).stream().map(InstanceTraffic::alias).distinct().count();
+    return isIdle && nodes == 1 ? unchanged.instances : List.of();
   }
 
-  /** Returns the worst regression of each kind. */
-  List<Regression> regressions() {
-    if (isNoLoss()) {
-      FailureRate rate = clients.last(UNCOMPARED_SECONDS).forClients();
-      boolean isDown = rate.share() >= OUTAGE_SHARE && !accepted.contains(service, Effect.ERRORS);
-      return isDown && !updated.isEmpty() ? List.of(Regression.ofOutage(service, rate)) : List.of();
-    }
-    for (Effect effect : Effect.values()) {
-      if (!accepted.contains(service, effect)) {
-        compare(effect);
-      }
-    }
-    Set<List<Object>> kinds = new HashSet<>();
-    found.sort(Regression.WORST_FIRST);
-    return found.stream()
-        .filter(one -> kinds.add(List.of(one.effect(), one.isServiceWide(), one.isCompared())))
-        .toList();
-  }
-
-  private void compare(Effect effect) {
+  private void search(Effect effect) {
     for (Batch batch : updated.keySet()) {
       List<Group> later = new ArrayList<>(updated.tailMap(batch, false).values());
       later.add(unchanged);
@@ -338,8 +386,8 @@ final class BatchComparison {
     private final Effect effect;
     private final List<Group> own;
 
-    /** Empty for the comparison of the whole service with its past. */
     private final List<Group> others;
+    private final boolean isServiceWide;
 
     private final FailureRate past;
 
@@ -347,8 +395,9 @@ final class BatchComparison {
       this.effect = effect;
       this.own = own;
       this.others = others;
+      isServiceWide = own.contains(clients);
       past =
-          others.isEmpty()
+          isServiceWide
               ? baseline.clients.forClients()
               : baseline.reference(
                   effect,
@@ -383,23 +432,22 @@ final class BatchComparison {
         return; // An old burst would otherwise stay suspicious until the timeout.
       }
       FailureRate control = effect.rate(last(others, seconds));
-      if (others.isEmpty() && baseline.wasFailing() && !rate.isFarAbove(past)) {
+      if (isServiceWide && baseline.wasFailing() && !rate.isFarAbove(past)) {
         return;
       }
 
       if (control.isEmpty() && effect != Effect.ERRORS) {
         // No other instance has requests, so the last ones with the old version must do.
-
         control = effect.rate(own.get(own.size() - 1).latest);
       }
       double evidence = effect.evidence(rate, past, control);
       if (evidence >= Effect.WEAK) {
         boolean isCertain =
             isWarm && evidence >= Effect.CERTAIN && isLasting(rate, seconds, evidence);
-        String node = others.isEmpty() ? "" : mostAffected(seconds);
+        Kind kind = isCertain ? Kind.CERTAIN : Kind.UNCERTAIN;
+        Optional<String> node = mostAffected(seconds).map(InstanceTraffic::alias);
         found.add(
-            new Regression(
-                service, node, effect, isCertain, rate, past, control, isCompared(seconds)));
+            new Finding(kind, service, effect, node, rate, past, control, isCompared(seconds)));
       }
     }
 
@@ -462,14 +510,12 @@ final class BatchComparison {
           last(groups, seconds * (index + 1) / 3).minus(last(groups, seconds * index / 3)));
     }
 
-    private String mostAffected(int seconds) {
+    private Optional<InstanceTraffic> mostAffected(int seconds) {
       return own.stream()
           .flatMap(group -> group.instances.stream())
           .max(
               Comparator.comparingLong(
-                  one -> effect.rate(one.history.between(now - seconds * SECOND, now)).failed()))
-          .orElseThrow()
-          .alias();
+                  one -> effect.rate(one.history.between(now - seconds * SECOND, now)).failed()));
     }
   }
 }

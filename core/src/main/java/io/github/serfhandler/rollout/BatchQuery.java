@@ -59,6 +59,7 @@ public record BatchQuery(
   /** The name of the query in Serf. */
   public static final String NAME = ConfigEvent.BATCH.wireName();
 
+  private static final String DELETION_HASH = "0".repeat(64);
   private static final int MAX_NAME = 128;
   private static final int MAX_BATCH = 10_000;
   private static final long MAX_TIMEOUT_SECONDS = 24 * 3600;
@@ -102,20 +103,21 @@ public record BatchQuery(
   }
 
   /**
-   * Returns one query for each key of the {@link ChangeSet}. A multi-key query names its keys only
-   * in its content, so the result is empty if the content is missing.
-   *
-   * @throws RejectedException if the change set is invalid
+   * Returns this query as it applies to one key of a {@link CombinedUpdate}. A deletion is
+   * represented by a stand-in, because a query with a deletion aborts a rolling update.
    */
-  List<BatchQuery> parts() {
-    if (!ChangeSet.isMultiKey(key)) {
-      return List.of(this);
-    }
-    return content.isEmpty()
-        ? List.of()
-        : ChangeSet.of(update()).updates().stream()
-            .map(part -> about(part.key(), part.version(), part.content()))
-            .toList();
+  BatchQuery about(Update part) {
+    return part.isDeletion()
+        ? about(
+            part.key(),
+            new Version(version.number(), false, DELETION_HASH),
+            Optional.of(JsonObject.EMPTY))
+        : about(part.key(), part.version(), part.content());
+  }
+
+  /** Returns whether this is the query for a key that a {@link CombinedUpdate} deletes. */
+  boolean isDeletion() {
+    return version.sha256().equals(DELETION_HASH);
   }
 
   private BatchQuery about(Key key, Version version, Optional<JsonObject> content) {
@@ -136,7 +138,9 @@ public record BatchQuery(
 
   /** Returns the version as an update. The content must be present. */
   Update update() {
-    return Update.of(key, version.number(), content.orElseThrow());
+    return isDeletion()
+        ? Update.ofDeletion(key, version.number())
+        : new Update(key, version, Optional.of(content.orElseThrow()), Optional.empty());
   }
 
   /**
@@ -152,7 +156,7 @@ public record BatchQuery(
     JsonObject.Builder message =
         JsonObject.builder()
             .put("p", key.product())
-            .put("k", ChangeSet.wireName(key))
+            .put("k", CombinedUpdate.wireName(key))
             .put("v", version.number());
     if (content.isPresent()) {
       message.put("c", content.get());
@@ -174,7 +178,7 @@ public record BatchQuery(
       message.put("u", true);
     }
     // Nodes notice by themselves when the number of the update is published.
-    if (base < version.number() - 1 || (base < Long.MAX_VALUE && ChangeSet.isMultiKey(key))) {
+    if (base < version.number() - 1 || (base < Long.MAX_VALUE && CombinedUpdate.isMultiKey(key))) {
       message.put("b", base);
     }
     signature.ifPresent(text -> message.put("s", text));
@@ -202,7 +206,7 @@ public record BatchQuery(
   static Signed parse(byte[] payload) {
     try {
       JsonObject message = JsonValue.parseMessage(payload).asObject();
-      Key key = ChangeSet.key(message.required("p").asText(), message.required("k").asText());
+      Key key = CombinedUpdate.key(message.required("p").asText(), message.required("k").asText());
       long number = Update.number("v", message);
       Optional<JsonObject> content = message.member("c").map(JsonValue::asObject);
       Version version =

@@ -141,11 +141,11 @@ public record BatchResponse(
   }
 
   /**
-   * Combines the responses for the keys of a {@link ChangeSet}. The worst response takes
+   * Combines the responses for the keys of a {@link CombinedUpdate}. The worst response takes
    * precedence.
    *
-   * @param answers at least one response, by key name. The name is prefixed to the reason; it is
-   *     empty if the set has only one key
+   * @param answers at least one response, by key name. The name is prefixed to a reason that not
+   *     all keys share
    */
   static BatchResponse join(Map<String, BatchResponse> answers) {
     Map.Entry<String, BatchResponse> worst =
@@ -153,7 +153,7 @@ public record BatchResponse(
             answers.entrySet(),
             Map.Entry.comparingByValue(
                 Comparator.<BatchResponse>comparingInt(one -> SEVERITY.indexOf(one.state))
-                    .thenComparing(one -> -one.seconds)));
+                    .thenComparingLong(one -> -one.seconds)));
     BatchResponse one = worst.getValue();
     boolean isPart =
         one.state == State.LENT
@@ -163,7 +163,8 @@ public record BatchResponse(
         one.usesKey,
         isPart ? 0 : one.batch,
         one.seconds,
-        one.reason.isEmpty() || worst.getKey().isEmpty()
+        answers.values().stream().allMatch(each -> each.reason.equals(one.reason))
+                || one.reason.isEmpty()
             ? one.reason
             : worst.getKey() + ": " + one.reason,
         answers.values().stream().anyMatch(BatchResponse::isFaulty),

@@ -13,6 +13,7 @@ import io.github.serfhandler.util.Addresses;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The command runs in the background, because nodes roll back if the coordinator's queries stop.
  */
 final class CommandGate implements AutoCloseable {
+  /** Linux limits an environment variable to 128 KiB. */
+  private static final int MAX_KEYS = 1000;
+
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.rollout");
 
   private record Run(int batch, WorkerThread worker, CompletableFuture<ProgramResult> result) {}
@@ -48,9 +52,9 @@ final class CommandGate implements AutoCloseable {
    * @param mayStart whether the batch has passed all other gates
    * @return why the batch must wait; empty if the command has succeeded, or there is none
    */
-  String verify(Update update, Rollout rollout, Catalog members, boolean mayStart) {
+  Optional<String> verify(Update update, Rollout rollout, Catalog members, boolean mayStart) {
     if (options.verify().isEmpty()) {
-      return "";
+      return Optional.empty();
     }
     if (mayStart && (run == null || run.batch != rollout.batch())) {
       close();
@@ -59,32 +63,32 @@ final class CommandGate implements AutoCloseable {
       run = start(rollout.batch(), program.with(environment(update, rollout, members)));
     }
     if (run == null || run.batch != rollout.batch() || !run.result.isDone()) {
-      return "waiting for the verification command";
+      return Optional.of("waiting for the verification command");
     }
     ProgramResult result = run.result.join();
     if (!result.succeeded()) {
       // The output may contain secrets, and the reason reaches other nodes.
       observer.verificationFailed(result.output());
-      rollout.failOn(
-          rollout.latestNodes().get(0),
+      String reason =
           "the verification command "
               + switch (result.end()) {
                 case EXITED -> "exited with status " + result.status();
                 case TIMED_OUT -> "timed out after %d s".formatted(options.timeout().toSeconds());
                 case NOT_STARTED -> "cannot be started: " + result.problem();
-              });
+              };
+      rollout.fail(RolloutFailure.byGate(rollout.latestNodes().get(0), reason));
     }
-    return "";
+    return Optional.empty();
   }
 
   private static Map<String, String> environment(Update update, Rollout rollout, Catalog members) {
     List<String> nodes = rollout.latestNodes();
-    List<Update> parts = ChangeSet.of(update).updates();
+    List<Update> parts = CombinedUpdate.of(update).updates();
     return Map.of(
         "ROLLOUT_PRODUCT",
         update.key().product(),
         "ROLLOUT_KEYS",
-        words(parts.stream().map(part -> part.key().name())),
+        words(parts.stream().limit(MAX_KEYS).map(part -> part.key().name())),
         "ROLLOUT_VERSION",
         Long.toString(update.version().number()),
         "ROLLOUT_BATCH",

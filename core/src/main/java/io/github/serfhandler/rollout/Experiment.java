@@ -143,9 +143,10 @@ final class Experiment {
     } else if (!isRestaged) {
       hasHelped &= !isControlSettled();
     } else if (hasHelped && isOnlyInstance) {
-      rollout.failOn(
-          subject.name,
-          "the fault ended with the old version and returned with the new one: " + found);
+      rollout.fail(
+          RolloutFailure.byGate(
+              subject.name,
+              "the fault ended with the old version and returned with the new one: " + found));
     }
   }
 
@@ -154,24 +155,25 @@ final class Experiment {
    *
    * @return why the batch must wait; empty if it need not
    */
-  String verify(Rollout rollout, long now) {
+  Optional<String> verify(Rollout rollout, long now) {
     compareHealth(rollout, now);
     if (subject == null || peers.hasLeft(subject)) {
-      return "";
+      return Optional.empty();
     }
     boolean isBack = subject.isIn(State.RETURNED) && subject.isHealthyFor(0);
     if (isRestaged
         && subject.isIn(State.RETURNED)
         && subject.heardAt - changedAt > LASTING.toNanos()) {
-      rollout.failInconclusive(
-          subject.name
-              + " cannot be updated again after the comparison, because serf-handler has restarted there or is an earlier release");
+      rollout.fail(
+          RolloutFailure.inconclusive(
+              subject.name
+                  + " cannot be updated again after the comparison, because serf-handler has restarted there or is an earlier release"));
     } else if (!isRestaged && !isBack && now - changedAt > timeoutNanos) {
-      rollout.failInconclusive(symptom);
+      rollout.fail(RolloutFailure.inconclusive(symptom));
     }
     return isRestaged && hasHelped && now - changedAt < onsetNanos
-        ? "waiting to see whether the fault returns"
-        : "";
+        ? Optional.of("waiting to see whether the fault returns")
+        : Optional.empty();
   }
 
   private void compareHealth(Rollout rollout, long now) {

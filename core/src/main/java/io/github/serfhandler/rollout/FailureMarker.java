@@ -3,11 +3,11 @@ package io.github.serfhandler.rollout;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -36,7 +36,8 @@ public record FailureMarker(long number, String reason) {
   private static final int MAX_REASON = 300;
 
   /** Returns the verdict on exactly these values; empty if they have not failed. */
-  static Optional<FailureMarker> find(Replica replica, ChangeSet set) throws InterruptedException {
+  static Optional<FailureMarker> find(LocalReplica replica, CombinedUpdate set)
+      throws InterruptedException {
     Optional<JsonObject> content = replica.newest(key(set)).flatMap(Update::content);
     try {
       return content.isPresent()
@@ -53,7 +54,7 @@ public record FailureMarker(long number, String reason) {
   }
 
   /** Returns the deletions of a product's verdicts, whose hashes would confirm a guessed value. */
-  public static List<Update> deletions(ConfigStore store, String product)
+  public static List<Update> deletions(LocalStore store, String product)
       throws InterruptedException {
     List<Update> deletions = new ArrayList<>();
     for (String name : store.names(product)) {
@@ -72,7 +73,7 @@ public record FailureMarker(long number, String reason) {
   }
 
   /** Returns the update that replaces the previous verdict on these keys. */
-  Update asUpdate(Replica replica, ChangeSet set) throws InterruptedException {
+  Update asUpdate(LocalReplica replica, CombinedUpdate set) throws InterruptedException {
     return Update.of(
         key(set),
         NextVersion.of(replica.store(), key(set)).number(),
@@ -84,13 +85,14 @@ public record FailureMarker(long number, String reason) {
   }
 
   /** The halves of a set have keys of their own, but the number of keys stays bounded. */
-  private static Key key(ChangeSet set) {
+  private static Key key(CombinedUpdate set) {
     Key first = sorted(set).get(0).key();
     return NodeMetadata.key(first.product(), "", first.name() + "\nfailed " + set.updates().size());
   }
 
   /** Returns a hash of the values, and of the published values that they would replace. */
-  private static String subject(Replica replica, ChangeSet set) throws InterruptedException {
+  private static String subject(LocalReplica replica, CombinedUpdate set)
+      throws InterruptedException {
     StringBuilder text = new StringBuilder();
     for (Update update : sorted(set)) {
       String published = replica.store().newest(update.key()).map(Version::sha256).orElse("");
@@ -102,7 +104,7 @@ public record FailureMarker(long number, String reason) {
     return Base64.getUrlEncoder().encodeToString(Sha256.of(text.toString().getBytes(UTF_8)));
   }
 
-  private static List<Update> sorted(ChangeSet set) {
+  private static List<Update> sorted(CombinedUpdate set) {
     return set.updates().stream()
         .sorted(Comparator.comparing(update -> update.key().name()))
         .toList();

@@ -1,10 +1,13 @@
 package io.github.serfhandler.rollout;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalStore;
+import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.StagedVersion;
+import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
@@ -98,10 +101,45 @@ final class KeyRollout {
   @Nullable Long offeredAt;
 
   /** Why the last attempt to fetch the content failed; empty if none has failed. */
-  volatile String fetchProblem = "";
+  String fetchProblem = "";
+
+  /** What messages call the update. Only the first key of a set reports it; otherwise empty. */
+  String subject;
+
+  /** The content of a synthetic key, so that it is not parsed for each message; may be null. */
+  @Nullable Parts parts;
+
+  /** What the store had at {@link #readAt}, a value of {@link LocalStore#lastWrite}. */
+  private Stored stored = new Stored(null, -1);
+
+  private Object readAt = "";
+
+  /** The keys of a version of a synthetic key. */
+  record Parts(Version version, List<Update> updates) {}
+
+  /**
+   * What the store knows of a key.
+   *
+   * @param ended see {@link RollbackMarker}
+   */
+  record Stored(@Nullable Version published, long ended) {}
+
+  /** Reads the store if it has changed, and forgets a staged version that has been replaced. */
+  @CanIgnoreReturnValue
+  Stored read(LocalStore store, Object lastWrite) throws InterruptedException {
+    if (!lastWrite.equals(readAt)) {
+      if (participant.isStaged() && store.staged(key).isEmpty()) {
+        participant.onReplaced();
+      }
+      stored = new Stored(store.newest(key).orElse(null), RollbackMarker.last(store, key));
+      readAt = lastWrite;
+    }
+    return stored;
+  }
 
   KeyRollout(Key key) {
     this.key = key;
+    this.subject = key.toString();
   }
 
   void accept(RolloutProgress next, long now) {
@@ -156,10 +194,10 @@ final class KeyRollout {
 
   void addProblems(long now, List<Problem> problems) {
     StagedVersion staged = participant.stagedVersion();
-    if (staged == null) {
+    if (staged == null || subject.isEmpty()) {
       return;
     }
-    String name = "%s version %d ".formatted(key, staged.version().number());
+    String name = "%s version %d ".formatted(subject, staged.version().number());
     if (participant.isStaged() && now - heardAt >= SILENCE_NANOS) {
       problems.add(
           Problem.warning(
@@ -190,14 +228,14 @@ final class KeyRollout {
   /** Tells the history if a query starts the rolling update or its rollback. */
   void recordPhase(BatchQuery query, Authorship note, BiConsumer<Key, String> history) {
     String name =
-        "the rolling update of %s to version %d ".formatted(query.key(), query.version().number());
+        "the rolling update of %s to version %d ".formatted(subject, query.version().number());
     String next = name + (query.window().isRollback() ? "is being rolled back" : "was started");
     boolean isNew =
         query.window().isRollback()
             ? !phase.equals(next)
             : query.window().stages() && !phase.startsWith(name);
     // A coordinator that takes over sends windows that roll back no node.
-    if (isNew && !query.window().after().equals(query.window().until())) {
+    if (isNew && !subject.isEmpty() && !query.window().after().equals(query.window().until())) {
       boolean isRollback = query.window().isRollback();
       phase = next;
       end = isRollback ? name + "has ended with a rollback" : "";
@@ -206,17 +244,20 @@ final class KeyRollout {
     }
   }
 
-  /**
-   * Returns why this node rejects a version; empty if it accepts it. The version is validated once
-   * per publisher.
-   */
-  String rejection(Replica replica, BatchQuery query) throws InterruptedException {
-    boolean isChecked = query.version().equals(checked) && query.publisher().equals(checkedFor);
-    if (query.content().isPresent() && !isChecked) {
-      rejection = replica.rejection(query.update()).orElse("");
-      checked = query.version();
-      checkedFor = query.publisher();
-    }
+  /** Returns whether a version has yet to pass the rules, which it does once per publisher. */
+  boolean needsValidation(BatchQuery query) {
+    return query.content().isPresent()
+        && !(query.version().equals(checked) && query.publisher().equals(checkedFor));
+  }
+
+  void validated(BatchQuery query, String reason) {
+    rejection = reason;
+    checked = query.version();
+    checkedFor = query.publisher();
+  }
+
+  /** Returns why this node rejects a version; empty if it accepts it. */
+  String rejection(BatchQuery query) {
     return query.version().equals(checked) ? rejection : "";
   }
 

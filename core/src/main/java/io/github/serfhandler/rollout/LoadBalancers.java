@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -75,7 +76,7 @@ final class LoadBalancers {
     long healthyAt;
 
     /** The alias of the node that has rolled back for comparison; empty if there is none. */
-    String control = "";
+    Optional<String> control = Optional.empty();
 
     Batch(int number, List<String> nodes, long stagedAt) {
       this.number = number;
@@ -257,13 +258,12 @@ final class LoadBalancers {
       return;
     }
     Set<String> expected = new TreeSet<>();
-    balancers.forEach(
-        (name, one) -> {
-          if (nodes.contains(name) && one.isAwaited()) {
-            expected.add(name);
-            one.silences++;
-          }
-        });
+    balancers.forEach((name, one) -> {
+      if (nodes.contains(name) && one.isAwaited()) {
+        expected.add(name);
+        one.silences++;
+      }
+    });
     QueryRequest.Builder request = type.request(query);
     // Without a filter, the query reaches all nodes, and only load balancers respond.
     if (QueryRequest.hasRoom(request.build().payload(), nodes)) {

@@ -10,7 +10,9 @@ import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.registry.HealthGate;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
+import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -37,20 +39,20 @@ public final class NodeEffects {
   }
 
   /**
-   * Returns whether this node can verify a change of the key: a file, a rule or a watcher uses the
-   * key, and all local services are healthy and in rotation.
+   * Returns whether this node can verify a change of some keys: a file, a rule or a watcher uses
+   * one of them, and all local services are healthy and in rotation.
    */
-  boolean canVerify(Key key, boolean isWatched) {
-    return (isWatched || uses(key)) && unverifiableService(service -> true).isEmpty();
+  boolean canVerify(Set<Key> keys, Predicate<Key> isWatched) {
+    return (keys.stream().anyMatch(this::uses) || keys.stream().anyMatch(isWatched))
+        && unverifiableService(service -> true).isEmpty();
+  }
+
+  private static List<String> names(Collection<Key> keys) {
+    return keys.stream().map(Key::toString).toList();
   }
 
   private boolean uses(Key key) {
     return hasRule.test(key) || files.dependsOn(key.toString());
-  }
-
-  /** See {@link ManagedFiles#setPaused}. */
-  void setPaused(boolean isPaused) {
-    files.setPaused(isPaused);
   }
 
   /** Returns a message that names a drained service; empty if there is none. */
@@ -85,25 +87,23 @@ public final class NodeEffects {
    *
    * @param stopped the services that the change is meant to stop or reduce
    */
-  Change before(Key key, Set<String> stopped) {
+  Change before(List<Key> keys, Set<String> stopped) {
     HealthGate gate = HealthGate.ofCurrentState(services);
     Set<String> broken = new HashSet<>(gate.brokenBefore());
-    Progress progress = files.progress(key.toString());
+    Progress progress = files.progress(names(keys));
     if (progress.hasFailed()) {
       broken.add(progress.reason());
     }
     broken.remove("");
-    return new Change(key.toString(), new Baseline(broken, gate.baseline(), stopped), gate);
+    return new Change(keys, new Baseline(broken, gate.baseline(), stopped), gate);
   }
 
   /** Resumes observing a change that an earlier process applied or rolled back. */
-  Change resume(Key key, StagedVersion staged) {
+  Change resume(List<Key> keys, StagedVersion staged) {
     Baseline baseline = staged.baseline();
     Change change =
         new Change(
-            key.toString(),
-            baseline,
-            new HealthGate(services, baseline.broken(), baseline.instances()));
+            keys, baseline, new HealthGate(services, baseline.broken(), baseline.instances()));
     if (staged.isReturned()) {
       change.undone();
     }
@@ -126,24 +126,27 @@ public final class NodeEffects {
   }
 
   /**
-   * Tracks the effects of one change. Failures that existed before the change are ignored. Not
-   * thread-safe.
+   * Tracks the effects of one change of one or more keys. Failures that existed before the change
+   * are ignored. Not thread-safe.
    */
   final class Change {
-    private final String key;
+    private final List<Key> keys;
+    private final List<String> names;
     private final Baseline baseline;
     private final HealthGate gate;
     private boolean isDone;
     private boolean isUndone;
-    private boolean isUsed;
+    private final Set<Key> unused;
     private boolean wasRead;
 
-    private Change(String key, Baseline baseline, HealthGate gate) {
-      this.key = key;
+    private Change(List<Key> keys, Baseline baseline, HealthGate gate) {
+      this.keys = keys;
+      this.names = names(keys);
+      this.unused = new HashSet<>(keys);
       this.baseline = baseline;
       this.gate = gate;
       gate.acceptStopped(baseline.stopped());
-      files.setRolling(key, true);
+      files.setRolling(names, true);
     }
 
     /** Returns what another process needs to resume the observation. */
@@ -161,9 +164,9 @@ public final class NodeEffects {
       gate.rolledBack();
     }
 
-    /** Stops observing the change. */
-    void end() {
-      files.setRolling(key, false);
+    /** Stops observing some keys of the change. */
+    void end(List<Key> ended) {
+      files.setRolling(names(ended), false);
     }
 
     /**
@@ -184,7 +187,8 @@ public final class NodeEffects {
      *
      * @param isDelivered whether a handler or a client of the HTTP API has received the value
      */
-    BatchResponse.Evidence evidence(boolean isDelivered) {
+    BatchResponse.Evidence evidence(Key key, boolean isDelivered) {
+      boolean isUsed = !unused.contains(key);
       return new BatchResponse.Evidence(
           isUsed || isDelivered, gate.isChecked(), isDelivered && !isUsed);
     }
@@ -193,7 +197,7 @@ public final class NodeEffects {
     Optional<String> pendingWork() {
       // File progress only matters until the change is done. Later, the same files may be updated
       // for other changes in the cluster.
-      Progress progress = isDone ? Progress.DONE : files.progress(key);
+      Progress progress = isDone ? Progress.DONE : files.progress(names);
       // After the rollback of a first version, files wait for a key that does not exist.
       return progress.isDone() || (isUndone ? progress.isStuck() : progress.hasFailed())
           ? Optional.empty()
@@ -205,11 +209,11 @@ public final class NodeEffects {
      *
      * @param pendingWork the {@link #pendingWork} of any key that changes together with this one,
      *     including this key
-     * @param isRead whether a handler or a client of the HTTP API reads the key
+     * @param isRead whether a handler or a client of the HTTP API reads one of the keys
      */
     Observation observe(Optional<String> pendingWork, boolean isRead) {
       wasRead |= isRead;
-      Progress progress = files.progress(key);
+      Progress progress = files.progress(names);
       // A reload cannot succeed with an old version with which the application was already down.
       boolean wasBroken =
           isUndone ? !baseline.broken().isEmpty() : baseline.broken().contains(progress.reason());
@@ -219,12 +223,12 @@ public final class NodeEffects {
       if (!isDone && pendingWork.isPresent()) {
         return new Observation(Effects.PENDING, pendingWork.get());
       }
-      isUsed = isUsed || (progress.isDone() && uses(Key.parse(key)));
+      unused.removeIf(key -> progress.isDone() && uses(key));
       if (!isDone) {
         isDone = true;
         gate.begin();
       }
-      HealthGate.Result result = gate.result(isUsed || wasRead);
+      HealthGate.Result result = gate.result(unused.size() < keys.size() || wasRead);
       if (result.reason().isEmpty()) {
         String doubt = unverifiableService(name -> !baseline.instances().containsKey(name));
         return new Observation(Effects.WORK, progress.hasFailed() ? progress.reason() : doubt);

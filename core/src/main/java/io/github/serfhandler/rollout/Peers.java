@@ -398,11 +398,10 @@ final class Peers {
     if (next.isEmpty()) {
       quiet.addAll(
           at(
-              positions(
-                  peer ->
-                      peer.isOffered
-                          && peer.heardAt - since < 0
-                          && peer.unansweredQueries < QUERY_ATTEMPTS)));
+              positions(peer ->
+                  peer.isOffered
+                      && peer.heardAt - since < 0
+                      && peer.unansweredQueries < QUERY_ATTEMPTS)));
     }
     boolean isChanged = false;
     for (Peer peer : at(next)) {

@@ -218,7 +218,7 @@ final class ReachabilityGate {
         trial.doubtedNanos =
             trial.isConfirmed ? 0 : trial.doubtedNanos + (trial.doubtedNanos == 0 ? 1 : waited);
         if (trial.doubtedNanos > timeoutNanos) {
-          rollout.failOn(trial.node, doubt);
+          rollout.fail(RolloutFailure.byGate(trial.node, doubt));
         }
         rollout.answered(trial.node, trial.isConfirmed ? answer : answer.pending(doubt), now);
       } else if (trial.isSlow) {
@@ -240,9 +240,8 @@ final class ReachabilityGate {
         return;
       }
       Map<String, Long> seconds = new LinkedHashMap<>();
-      rest.forEach(
-          trial ->
-              seconds.put(trial.node, trial.held == null ? ANY_AGE : trial.held.seconds() + 1));
+      rest.forEach(trial ->
+          seconds.put(trial.node, trial.held == null ? ANY_AGE : trial.held.seconds() + 1));
       ReachabilityQuery query = ReachabilityQuery.of(seconds);
       Set<String> responded = ask(query, alive, members);
       for (StagedNode trial : rest.subList(0, query.seconds().size())) {
@@ -262,19 +261,17 @@ final class ReachabilityGate {
    */
   private List<Map.Entry<UnconfirmedTarget, String>> doubts(StagedNode trial, long now) {
     List<Map.Entry<UnconfirmedTarget, String>> found = new ArrayList<>();
-    consumers.forEach(
-        (name, consumer) -> {
-          for (UnconfirmedTarget doubt :
-              consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
-            boolean isAbandoned =
-                consumer.silences >= QUERY_ATTEMPTS && doubt.reason().isConnecting();
-            if (trial.isAbout(doubt, now)
-                && !isAbandoned
-                && !stoppedServices.contains(doubt.reason().subject())) {
-              found.add(Map.entry(doubt, doubt.reason().text(name)));
-            }
-          }
-        });
+    consumers.forEach((name, consumer) -> {
+      for (UnconfirmedTarget doubt :
+          consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
+        boolean isAbandoned = consumer.silences >= QUERY_ATTEMPTS && doubt.reason().isConnecting();
+        if (trial.isAbout(doubt, now)
+            && !isAbandoned
+            && !stoppedServices.contains(doubt.reason().subject())) {
+          found.add(Map.entry(doubt, doubt.reason().text(name)));
+        }
+      }
+    });
     return found;
   }
 
@@ -337,7 +334,7 @@ final class ReachabilityGate {
     List<Map.Entry<UnconfirmedTarget, String>> doubts = doubts(trial, now);
     for (Map.Entry<UnconfirmedTarget, String> doubt : doubts) {
       if (doubt.getKey().isFailure()) {
-        rollout.failOn(trial.node, doubt.getValue());
+        rollout.fail(RolloutFailure.byGate(trial.node, doubt.getValue()));
         return doubt.getValue();
       }
     }

@@ -64,9 +64,13 @@ public record RequestQuery(Map<String, UpdatedNode> nodes) {
     void applyTo(InstanceTraffic one, long now) {
       if (phase == Phase.ROLLED_BACK) {
         one.forgetSince(stagedAt(now));
-      } else if (warmMillis >= 0 && warmAt(now) - one.lastVerdictAt() > 0) {
+      } else if (isWarmSinceVerdict(one, now)) {
         one.retrySoon();
       }
+    }
+
+    boolean isWarmSinceVerdict(InstanceTraffic one, long now) {
+      return warmMillis >= 0 && warmAt(now) - one.lastVerdictAt() > 0;
     }
 
     private JsonValue json() {

@@ -16,6 +16,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.rollout.Finding.Kind;
 import io.github.serfhandler.rollout.RequestQuery.Phase;
 import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -41,7 +43,7 @@ import java.util.stream.Stream;
  */
 public record RequestReport(
     String service,
-    Finding worst,
+    NodeState worst,
     FailureRate seen,
     FailureRate warm,
     FailureRate past,
@@ -56,11 +58,11 @@ public record RequestReport(
   /** The {@link FailureRate#evidenceAbove evidence} that an outlier is worse than it used to be. */
   private static final double STRONG = 12;
 
-  /** The successful requests in a trial after which an outlier no longer blocks the update. */
-  private static final int MIN_SUCCESSES = 3;
+  /** The requests that say something about an instance, for example in a trial. */
+  private static final int MIN_REQUESTS = 3;
 
   static final Comparator<RequestReport> WORST_FIRST =
-      Comparator.comparing(RequestReport::worst, Finding.ORDER)
+      Comparator.comparing(RequestReport::worst, NodeState.ORDER)
           .thenComparingLong(one -> one.seen.total())
           .reversed();
 
@@ -76,12 +78,12 @@ public record RequestReport(
   }
 
   /** The state of an instance, and its requests since its node applied the version. Immutable. */
-  public record Finding(String node, State state, FailureRate rate) {
-    static final Finding NONE = new Finding("", State.NORMAL, FailureRate.NONE);
-    private static final Comparator<Finding> ORDER =
-        Comparator.comparing(Finding::state).thenComparingLong(one -> one.rate.failed());
+  public record NodeState(String node, State state, FailureRate rate) {
+    static final NodeState NONE = new NodeState("", State.NORMAL, FailureRate.NONE);
+    private static final Comparator<NodeState> ORDER =
+        Comparator.comparing(NodeState::state).thenComparingLong(one -> one.rate.failed());
 
-    Finding worse(Finding other) {
+    NodeState worse(NodeState other) {
       return !node.isEmpty() && ORDER.compare(this, other) >= 0 ? this : other;
     }
   }
@@ -104,7 +106,7 @@ public record RequestReport(
     // Unless the service is failing, unanswered requests may be long polls.
     Function<RequestCounts, FailureRate> failures =
         clients.isFailing() ? RequestCounts::withUnanswered : RequestCounts::completed;
-    Finding worst = Finding.NONE;
+    NodeState worst = NodeState.NONE;
     FailureRate seen = FailureRate.NONE;
     FailureRate warm = FailureRate.NONE;
     FailureRate past = FailureRate.NONE;
@@ -117,7 +119,7 @@ public record RequestReport(
         continue;
       }
       node.applyTo(one, now);
-      Finding found = finding(one, node, past(one, node, RequestCounts::completed, now), now);
+      NodeState found = nodeState(one, node, past(one, node, RequestCounts::completed, now), now);
       if (node.phase() != Phase.CURRENT) {
         if (isVerified(one, node, query, now)) {
           peers.add(one);
@@ -169,9 +171,9 @@ public record RequestReport(
     return one.wasOutlierAt(node.stagedAt(now));
   }
 
-  static Finding finding(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
+  static NodeState nodeState(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
     FailureRate rate = one.history.between(node.stagedAt(now), now).withUnanswered();
-    return new Finding(one.instance().node(), state(one, node, past, now), rate);
+    return new NodeState(one.instance().node(), state(one, node, past, now), rate);
   }
 
   private static State state(InstanceTraffic one, UpdatedNode node, FailureRate past, long now) {
@@ -191,7 +193,7 @@ public record RequestReport(
       State found = evidence.peers().isEmpty() ? State.SUSPECT : State.OUTLIER;
       return isNew ? found : State.NORMAL;
     } else if (!one.awaitsTrial()
-        && one.last(OutlierDetector.LONGEST_WINDOW, now).succeeded() >= MIN_SUCCESSES) {
+        && one.last(OutlierDetector.LONGEST_WINDOW, now).succeeded() >= MIN_REQUESTS) {
       return State.NORMAL;
     }
     return isNew ? State.SUSPECT : State.UNDECIDED;
@@ -206,6 +208,31 @@ public record RequestReport(
         warm.plus(other.warm),
         past.plus(other.past),
         others.plus(other.others));
+  }
+
+  /** Returns what these counts show without any history. */
+  List<Finding> findings() {
+    List<Finding> found = new ArrayList<>();
+    FailureRate all = warm.plus(others);
+    if (all.isFarAbove(FailureRate.NONE)
+        && all.failed() >= MIN_REQUESTS
+        && past.evidenceAbove(warm) < Effect.STRONG) {
+      found.add(finding(Kind.EARLIER_ERRORS, warm, past));
+    }
+    boolean failedInWarmUp = warm.total() < MIN_REQUESTS && seen.evidenceAbove(past) >= Effect.WEAK;
+    if (worst.state == State.OUTLIER) {
+      found.add(finding(Kind.OUTLIER, worst.rate, past));
+    } else if (worst.state == State.SUSPECT) {
+      found.add(finding(Kind.SUSPECT, worst.rate, past));
+    } else if (worst.state == State.UNDECIDED || failedInWarmUp) {
+      found.add(finding(Kind.UNDECIDED, worst.rate, past));
+    }
+    return found;
+  }
+
+  Finding finding(Kind kind, FailureRate own, FailureRate before) {
+    Optional<String> node = Optional.of(worst.node);
+    return new Finding(kind, service, Effect.ERRORS, node, own, before, others, !others.isEmpty());
   }
 
   /** Encodes as many reports as fit, worst first. */
@@ -246,7 +273,7 @@ public record RequestReport(
             .orElse(State.NORMAL);
     return new RequestReport(
         SafeText.replace(values.get(0).asText(), ' '),
-        new Finding(values.get(1).asText(), state, rate(values, 3)),
+        new NodeState(values.get(1).asText(), state, rate(values, 3)),
         rate(values, 5),
         rate(values, 7),
         rate(values, 9),

@@ -4,6 +4,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.rollout.BatchPlanner.NodePosition;
 import io.github.serfhandler.rollout.BatchResponse.State;
 import io.github.serfhandler.rollout.Peers.Peer;
+import io.github.serfhandler.rollout.RolloutFailure.Culprit;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -205,10 +206,10 @@ public final class Rollout {
   private int takeovers;
 
   /** See {@link #hold}. */
-  private String hold = "";
+  private Optional<String> hold = Optional.empty();
 
-  /** See {@link #failAgain}. */
-  private String knownFault = "";
+  /** See {@link #recall}. */
+  private Optional<FailureMarker> verdict = Optional.empty();
 
   /** Since when an {@link Peers#obstacle} has existed; null if there is none. */
   private @Nullable Long blockedSince;
@@ -270,9 +271,10 @@ public final class Rollout {
       if (phase == Phase.STAGING
           && peers.hasLeft(peer)
           && peers.isLossTooLarge(peer, hasSoaked(peer), updated)) {
-        failOn(
-            peer.name,
-            "the node left the cluster after the change, and no further instance is put at risk");
+        fail(
+            RolloutFailure.byGate(
+                peer.name,
+                "the node left the cluster after the change, and no further instance is put at risk"));
       }
     }
     current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
@@ -297,28 +299,33 @@ public final class Rollout {
     if (phase == Phase.STAGING && !experiment.explains(peer, answer)) {
       switch (answer.state()) {
         case BUSY ->
-            end(FailureKind.BUSY, "another publisher has taken over or aborted the rolling update");
+            end(
+                new RolloutFailure(
+                    FailureKind.BUSY,
+                    "another publisher has taken over or aborted the rolling update"));
         case REJECTED -> {
           peer.isOffered = false;
-          fail(FailureKind.FAILED, RolloutFailure.rejection(node, answer));
+          fail(new RolloutFailure(FailureKind.FAILED, RolloutFailure.rejection(node, answer)));
         }
         case OTHER -> {
           peer.isOffered = false;
-          fail(FailureKind.BUSY, answer.reason());
+          fail(new RolloutFailure(FailureKind.BUSY, answer.reason()));
         }
         case RETURNED -> {
           FailureKind how = answer.isFaulty() ? FailureKind.FAILED : FailureKind.REJECTED;
           if (answer.reason().isEmpty()) {
-            end(how, "another publisher has aborted the rolling update");
+            end(new RolloutFailure(how, "another publisher has aborted the rolling update"));
           } else if (!answer.isFaulty() && experiment.isCauseUnclear()) {
-            failInconclusive("on %s, %s".formatted(node, answer.reasonText()));
+            fail(RolloutFailure.inconclusive("on %s, %s".formatted(node, answer.reasonText())));
           } else {
-            failed(how, node, answer.reasonText(), /* isFromNode= */ true);
+            fail(
+                RolloutFailure.of(
+                    how, new Culprit(node, answer.reasonText(), /* isFromNode= */ true)));
           }
         }
         case READY -> {
           if (isFaulty(answer)) {
-            fail(FailureKind.FAILED, RolloutFailure.describeFault(node, answer));
+            fail(RolloutFailure.earlierFault(node, answer));
           } else if (!current.contains(peer)) {
             // The node has lost its disk since its batch, so it joins a later batch.
             peer.isOffered = false;
@@ -335,25 +342,13 @@ public final class Rollout {
   }
 
   /** Sets why the batch must not end although its nodes are healthy; empty if it may end. */
-  void hold(String reason) {
+  void hold(Optional<String> reason) {
     hold = reason;
   }
 
   /** Makes a rollout that has not begun only complete the rollback of a version that has failed. */
-  void failAgain(String reason) {
-    knownFault = reason;
-  }
-
-  /** Fails the rolling update because of a fault that the node itself cannot see. */
-  void failOn(String node, String reason) {
-    failed(FailureKind.FAILED, node, reason, /* isFromNode= */ false);
-  }
-
-  /** Fails the rolling update because of a symptom whose cause remains unknown. */
-  void failInconclusive(String symptom) {
-    fail(
-        FailureKind.INCONCLUSIVE,
-        "the result is inconclusive, and the cause may lie elsewhere: " + symptom);
+  void recall(FailureMarker known) {
+    verdict = Optional.of(known);
   }
 
   Experiment experiment() {
@@ -362,10 +357,6 @@ public final class Rollout {
 
   private boolean isFaulty(BatchResponse answer) {
     return isFromSource() && answer.isFaulty();
-  }
-
-  private void failed(FailureKind how, String node, String reason, boolean isFromNode) {
-    fail(RolloutFailure.of(how, new FailedBatch(batchOf(node), node, reason, isFromNode)));
   }
 
   private int batchOf(String node) {
@@ -377,21 +368,13 @@ public final class Rollout {
   }
 
   /** Ends the rollout without further messages, because the nodes obey another coordinator. */
-  private void end(FailureKind how, String reason) {
-    failure = new RolloutFailure(how, reason);
+  private void end(RolloutFailure found) {
+    failure = found;
     phase = Phase.ENDED;
   }
 
-  /** Aborts the rolling update and makes the nodes roll back. */
-  public void fail(String reason) {
-    fail(FailureKind.NOT_NOW, reason);
-  }
-
-  private void fail(FailureKind how, String reason) {
-    fail(new RolloutFailure(how, reason));
-  }
-
-  private void fail(RolloutFailure found) {
+  /** Aborts the rolling update and makes the nodes roll back. Only the first reason is kept. */
+  void fail(RolloutFailure found) {
     failure = failure == null ? found : failure;
     if (phase == Phase.ASKING || phase == Phase.STAGING) {
       phase = Phase.FAILED;
@@ -404,13 +387,16 @@ public final class Rollout {
   }
 
   /** Returns the kind of failure; empty while the version may still be published. */
-  public Optional<FailureKind> end() {
-    return Optional.ofNullable(failure).map(RolloutFailure::end);
+  public Optional<FailureKind> failureKind() {
+    return Optional.ofNullable(failure).map(RolloutFailure::kind);
   }
 
   /** Returns the node on which the version failed; empty if it did not fail on a node. */
   public Optional<FailedBatch> failedBatch() {
-    return Optional.ofNullable(failure).map(RolloutFailure::batch);
+    return Optional.ofNullable(failure)
+        .flatMap(RolloutFailure::culprit)
+        .map(one ->
+            new FailedBatch(batchOf(one.node()), one.node(), one.reason(), one.isFromNode()));
   }
 
   /** Returns the nodes that have rolled back and are healthy with the old version. */
@@ -678,23 +664,23 @@ public final class Rollout {
       return;
     }
     phase = Phase.STAGING;
-    if (!knownFault.isEmpty()) {
-      fail(FailureKind.FAILED, knownFault);
+    if (verdict.isPresent()) {
+      fail(new RolloutFailure(FailureKind.FAILED, verdict.get().reason()));
       return;
     }
     for (Peer peer : peers.participants()) {
       BatchResponse answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
         // Roll back, because the nodes that have the version may have no coordinator.
-        fail(FailureKind.FAILED, RolloutFailure.describeFault(peer.name, answer));
+        fail(RolloutFailure.earlierFault(peer.name, answer));
         return;
       }
     }
-    failure = RolloutFailure.refusal(key, peers);
-    if (failure != null) {
+    RolloutFailure refusal = RolloutFailure.refusal(key, peers);
+    if (refusal != null) {
       // No rollback: either the coordinator that staged the version continues, or the nodes roll
       // back by themselves.
-      phase = Phase.ENDED;
+      end(refusal);
       return;
     }
     List<NodePosition> stagedNodes = peers.positions(peer -> peer.isOffered);
@@ -704,7 +690,9 @@ public final class Rollout {
     planned = batch + peers.batchesLeft();
     if (peers.participants().stream().anyMatch(Peer::isPartlyStaged)) {
       // Those nodes would get the remaining keys only on publication, all at once.
-      fail(FailureKind.BUSY, "a rolling update of some of the keys is already in progress");
+      fail(
+          new RolloutFailure(
+              FailureKind.BUSY, "a rolling update of some of the keys is already in progress"));
     }
   }
 
@@ -717,7 +705,7 @@ public final class Rollout {
     } else if (now - blockedSince > timeoutNanos) {
       // An unhealthy node of the batch reaches its own timeout now, and knows the cause.
       if (isLate(blockedSince, now) || current.stream().noneMatch(Peer::isBroken)) {
-        fail(FailureKind.NOT_NOW, obstacle.get());
+        fail(new RolloutFailure(FailureKind.NOT_NOW, obstacle.get()));
       }
     }
   }
@@ -746,17 +734,7 @@ public final class Rollout {
       boolean isSoaked = hasSoaked(peer);
       hasSoaked &= isSoaked;
       if (!isSoaked && isLate(peer.heardAt, now)) {
-        BatchResponse answer = peer.answer;
-        if (answer != null && peer.isFetching()) {
-          fail(FailureKind.NOT_NOW, RolloutFailure.describeFetching(peer.name, answer));
-        } else {
-          // The node may have stopped for an unrelated reason.
-          FailedBatch silent =
-              new FailedBatch(batchOf(peer.name), peer.name, "the node stopped responding", true);
-          fail(
-              new RolloutFailure(
-                  FailureKind.NOT_NOW, peer.name + " stopped responding", silent, false));
-        }
+        fail(RolloutFailure.silence(peer));
       }
     }
     return hasSoaked && phase == Phase.STAGING;

@@ -25,6 +25,7 @@ import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.problem.legacy.ResponseToken;
+import io.github.serfhandler.rollout.Rollout.FailureKind;
 import io.github.serfhandler.rollout.Rollout.Kind;
 import io.github.serfhandler.rollout.Rollout.Member;
 import io.github.serfhandler.rollout.Rollout.Step;
@@ -350,12 +351,12 @@ public final class RolloutCoordinator {
 
   /** Returns the requests that load balancers sent to a batch during its health gate. */
   public FailureRate requests(Rollout.Batch batch) {
-    return requestGate.seen(batch.number());
+    return requestGate.summary(batch.number()).seen();
   }
 
   /** Returns the services of a batch whose requests all went to other instances. */
   public List<String> idleServices(Rollout.Batch batch) {
-    return requestGate.idle(batch.number());
+    return requestGate.summary(batch.number()).idle();
   }
 
   /** Returns what the batches have verified. */
@@ -375,7 +376,7 @@ public final class RolloutCoordinator {
 
   /** Aborts the rolling update. The nodes roll back to the published version. */
   public void fail(String reason) {
-    rollout.fail(reason);
+    rollout.fail(new RolloutFailure(FailureKind.NOT_NOW, reason));
   }
 
   /**
@@ -426,7 +427,7 @@ public final class RolloutCoordinator {
     }
     if (step.kind() == Kind.ASK) {
       // If the Serf agent fails during this round, the verdict of the last one must not apply.
-      rollout.hold("waiting for the Serf agent");
+      rollout.hold(Optional.of("waiting for the Serf agent"));
       ask(step);
       reachabilityGate.verify(catalog, serfOnly, rollout);
       rollout.hold(verifyBatch(catalog));
@@ -451,30 +452,30 @@ public final class RolloutCoordinator {
   }
 
   /** Returns why the batch must wait even if its nodes are healthy; empty if it need not. */
-  private String verifyBatch(Catalog catalog) {
+  private Optional<String> verifyBatch(Catalog catalog) {
     if (rollout.failure().isPresent()
         || update.isDeletion()
         || rollout.batch() == 0
         || rollout.latestNodes().isEmpty()) {
-      return "";
+      return Optional.empty();
     }
-    String requests = requestGate.verify(update, rollout, host.nanoTime());
-    String experiment = rollout.experiment().verify(rollout, host.nanoTime());
-    String wait = requests.isEmpty() ? experiment : requests;
+    Optional<String> requests = requestGate.verify(update, rollout, host.nanoTime());
+    Optional<String> experiment = rollout.experiment().verify(rollout, host.nanoTime());
+    Optional<String> wait = requests.or(() -> experiment);
     boolean mayStart = wait.isEmpty() && rollout.isSoaked();
     if (needsRecovery && mayStart && (requestGate.isBlind || rollout.experiment().isBlind())) {
-      rollout.fail(
+      fail(
           "the outage that made the last attempt inconclusive has not ended; to proceed anyway, publish the value with --rolling");
     }
     if (needsRecovery
         && rollout.batch() == 1
         && host.nanoTime() - rollout.startedAt() < options.timeout().toNanos()) {
-      return "observing the canary, because the last attempt was inconclusive";
+      return Optional.of("observing the canary, because the last attempt was inconclusive");
     }
 
-    String command =
+    Optional<String> command =
         commandGate.verify(update, rollout, catalog, mayStart && rollout.failure().isEmpty());
-    return wait.isEmpty() ? command : wait;
+    return wait.or(() -> command);
   }
 
   /**
@@ -497,7 +498,7 @@ public final class RolloutCoordinator {
    * RollbackMarker}.
    */
   public void publishEnd() {
-    Key first = ChangeSet.of(update).updates().get(0).key();
+    Key first = CombinedUpdate.of(update).updates().get(0).key();
     Update end = RollbackMarker.of(first, update.version());
     options.signer().ifPresent(signer -> host.publish(signer.sign(end)));
   }
@@ -558,12 +559,8 @@ public final class RolloutCoordinator {
     String cause =
         rollout
             .failedBatch()
-            .map(
-                batch ->
-                    "it failed on "
-                        + batch.node()
-                        + ": "
-                        + FailureCause.withoutOutput(batch.reason()))
+            .map(batch ->
+                "it failed on " + batch.node() + ": " + FailureCause.withoutOutput(batch.reason()))
             .or(() -> rollout.failure().map(FailureCause::withoutOutput))
             .orElse(step.isDirected() ? "only on this node, for comparison" : "");
     Authorship note = step.window().isRollback() ? new Authorship("", cause) : update.authorship();

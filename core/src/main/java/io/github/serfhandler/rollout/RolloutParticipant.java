@@ -375,14 +375,10 @@ public final class RolloutParticipant {
     return Action.ROLL_BACK;
   }
 
-  /**
-   * Sets why the node is about to roll the staged version back on its own.
-   *
-   * @param isFault whether this content is known to be the cause
-   */
-  void explain(String why, boolean isFault) {
+  /** Sets the {@link #reason} and the {@link #fault} of a rollback that is about to happen. */
+  void explain(String why, String knownFault) {
     reason = why;
-    fault = isFault ? why : "";
+    fault = knownFault;
   }
 
   /**

@@ -1,104 +1,77 @@
 package io.github.serfhandler.rollout;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.rollout.Backlog.Item;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
 import io.github.serfhandler.schedule.Activity;
-import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.util.Names;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the rolling updates for changes in configuration sources one at a time, because two
- * concurrent updates could restart more instances of a service than a batch allows. Thread-safe;
- * its thread is {@code rollouts}.
+ * concurrent updates could restart more instances of a service than a batch allows. Thread-safe:
+ * the sources replace the immutable {@link Backlog}, and all other state belongs to the worker.
  *
  * <p>Only the latest update of a key is kept. If a new update arrives during a rolling update of
  * that key, the nodes roll back, and then the new update is rolled out.
  *
- * <p>Changes to one product that arrive together are rolled out as one {@link ChangeSet}, so that
- * 50 keys cause one restart of each program rather than 50. If the set fails, each half is retried
- * separately, so that one bad value does not block the others. A {@link FailureMarker} records each
- * failure.
+ * <p>Changes to one product that arrive together are rolled out as one {@link CombinedUpdate}, so
+ * that 50 keys cause one restart of each program rather than 50. If the set fails, each half is
+ * retried separately, so that one bad value does not block the others. A {@link FailureMarker}
+ * records each failure.
  *
- * <p>If an update ends for a reason that says nothing about its values, they stay together in the
- * queue, and their product backs off until the next change. Each attempt is compared with the time
- * before it, so a second inconclusive result means that the symptom has followed the values twice.
- *
- * <p>The back-off begins at 15 s, and doubles up to 5 minutes. After an inconclusive result, a
- * retry stops at the canary while a tenth of the requests fail or the service is down. Once that
- * outage has ended, the canary is observed for 2 minutes.
+ * <p>If an update ends for a reason that says nothing about its values, the {@link RolloutPlan} has
+ * it retried. Each attempt is compared with the time before it, so a second inconclusive result
+ * means that the symptom has followed the values twice. After an inconclusive result, a retry stops
+ * at the canary while a tenth of the requests fail or the service is down. Once that outage has
+ * ended, the canary is observed for 2 minutes.
  */
 public final class RolloutQueue implements AutoCloseable {
   /** Receives the outcome of an update's rollout, on the queue's thread. */
   public interface Owner {
     /**
-     * Called when the update is healthy on all nodes or needs no batches. The owner must sign and
-     * publish it.
+     * Called when updates are healthy on all nodes or need no batches. The owner must sign them,
+     * and publish them as one change set.
      */
-    void succeeded(Update update) throws InterruptedException;
+    void succeeded(List<Update> updates) throws InterruptedException;
 
     /** Called when the update cannot be published, or not yet. */
     void ended(Update update, FailureKind how, String reason) throws InterruptedException;
   }
 
-  /** A content that has failed and is not retried. */
-  private record Failed(Update update, String reason) {}
-
-  /** An update that is queued or being rolled out. */
-  private record QueuedUpdate(Update update, boolean isFirst, Owner owner) {
-    /** Returns whether both updates can be in the same change set. */
-    boolean fits(QueuedUpdate other) {
-      return update.key().product().equals(other.update.key().product())
-          && isFirst == other.isFirst;
-    }
-  }
-
-  /** The back-off of a product. */
-  private static final class Retry {
-    final Backoff pauses = new Backoff(Duration.ofSeconds(15), Duration.ofMinutes(5));
-    long due;
-    List<QueuedUpdate> inconclusive = List.of();
-  }
-
   /** A rolling update in progress, for one or more updates. */
-  private record Running(List<QueuedUpdate> wanted, RolloutCoordinator coordinator) {}
+  private record Running(List<Item> wanted, RolloutCoordinator coordinator) {}
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.rollout");
-
-  /** Maximum total content size of a change set if nodes can fetch it from this node. */
-  private static final int MAX_BYTES = 256 * 1024;
 
   /** Maximum total content size of a change set if it must fit into a message. */
   private static final int MAX_MESSAGE_BYTES = 350;
@@ -106,28 +79,11 @@ public final class RolloutQueue implements AutoCloseable {
   private final RolloutCoordinator.Host host;
   private final RolloutCoordinator.Options options;
   private final Duration debounce;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final WorkerThread worker;
 
-  @GuardedBy("this")
-  private final Map<Key, QueuedUpdate> waiting = new LinkedHashMap<>();
-
-  @GuardedBy("this")
-  private final Map<Key, Failed> failed = new HashMap<>();
-
-  @GuardedBy("this")
-  private final Map<String, Retry> retries = new HashMap<>();
-
-  /** When the oldest queued update arrived. */
-  @GuardedBy("this")
-  private long waitingSince;
-
-  /**
-   * The halves of failed change sets, in the order of their retry. They take precedence over all
-   * other updates.
-   */
-  @GuardedBy("this")
-  private final Deque<List<QueuedUpdate>> halves = new ArrayDeque<>();
+  private final AtomicReference<Backlog> backlog = new AtomicReference<>(Backlog.EMPTY);
+  private final RolloutPlan plan = new RolloutPlan();
 
   /** Only the queue's thread changes it. */
   private volatile @Nullable Running running;
@@ -148,7 +104,7 @@ public final class RolloutQueue implements AutoCloseable {
       RolloutCoordinator.Host host,
       RolloutCoordinator.Options options,
       Duration debounce,
-      Replica replica) {
+      LocalReplica replica) {
     this.worker = scheduler.worker(Activity.ROLLOUTS);
     this.host = host;
     this.options = options;
@@ -162,116 +118,77 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Queues an update for a rolling update, replacing any earlier update of the same key.
+   * Queues updates for one rolling update, replacing any earlier updates of the same keys.
    *
    * @param isFirst see {@link Rollout#ofSource}
    */
-  public void add(Update update, boolean isFirst, Owner owner) {
-    synchronized (this) {
-      QueuedUpdate last = waiting.get(update.key());
-      if (last != null && isSame(last.update, update)) {
-        return;
-      }
-      failed.remove(update.key());
-      retries.remove(update.key().product());
-      waitingSince = waiting.isEmpty() ? host.nanoTime() : waitingSince;
-      waiting.put(update.key(), new QueuedUpdate(update, isFirst, owner));
-    }
+  public void add(List<Update> updates, boolean isFirst, Owner owner) {
+    backlog.updateAndGet(last -> last.with(updates, isFirst, owner, host.nanoTime()));
     worker.signal();
   }
 
+  /** Returns whether the deletion of a key is queued. */
+  public boolean deletes(Key key) {
+    return backlog().deletes(key);
+  }
+
   /** Returns why the content of an update is not retried; empty if it has not failed. */
-  public synchronized Optional<String> failure(Update update) {
-    return Optional.ofNullable(failed.get(update.key()))
-        .filter(last -> isSame(last.update, update))
-        .map(Failed::reason);
+  public Optional<String> failure(Update update) {
+    return backlog().failure(update);
   }
 
   /**
    * Removes a key's update from the queue, and aborts its rolling update if that is in progress.
    */
   public void remove(Key key) {
-    QueuedUpdate removed;
-    synchronized (this) {
-      failed.remove(key);
-      removed = waiting.remove(key);
-    }
-    if (removed != null) {
+    if (!backlog.getAndUpdate(last -> last.without(key)).items().isEmpty()) {
       worker.signal();
     }
   }
 
-  /** Returns whether two updates have the same content, regardless of their version numbers. */
-  private static boolean isSame(Update one, Update other) {
-    return one.version().hasContentOf(other.version()) && one.order().equals(other.order());
+  private Backlog backlog() {
+    return Objects.requireNonNull(backlog.get());
   }
 
-  private synchronized boolean isWanted(QueuedUpdate wanted) {
-    return wanted.equals(waiting.get(wanted.update.key()));
+  private boolean areWanted(List<Item> all) {
+    return backlog().containsAll(all);
   }
 
-  private synchronized boolean areWanted(List<QueuedUpdate> all) {
-    return all.stream().allMatch(this::isWanted);
-  }
-
-  private synchronized boolean isEmpty() {
-    return waiting.isEmpty();
+  private boolean isEmpty() {
+    return backlog().items().isEmpty();
   }
 
   /** Returns how long to wait for more changes or a back-off before the next rollout. */
-  private synchronized long gathering() {
-    long debounced = waitingSince + debounce.toNanos() - host.nanoTime();
-    return waiting.values().stream()
-        .mapToLong(one -> Math.max(debounced, backoff(one)))
+  private long gathering() {
+    Backlog waiting = backlog();
+    plan.update(waiting);
+    long now = host.nanoTime();
+    long debounced = waiting.since + debounce.toNanos() - now;
+    return waiting.items().stream()
+        .mapToLong(one -> Math.max(debounced, plan.backoff(one, now)))
         .min()
         .orElse(0);
   }
 
-  private synchronized long backoff(QueuedUpdate wanted) {
-    Retry retry = retries.get(wanted.update.key().product());
-    return retry == null ? 0 : retry.due - host.nanoTime();
-  }
-
-  private boolean isNew(QueuedUpdate wanted) throws InterruptedException {
-    return replica.store().newest(wanted.update.key()).map(Version::deleted).orElse(true);
-  }
-
-  /**
-   * Returns the remaining updates of the next half of a failed set, or all queued updates if there
-   * is no such half.
-   */
-  @GuardedBy("this")
-  // Compared by identity, so that an update which was added again waits behind the others.
-  @SuppressWarnings("ReferenceEquality")
-  private Collection<QueuedUpdate> candidates() {
-    for (Iterator<List<QueuedUpdate>> all = halves.iterator(); all.hasNext(); ) {
-      List<QueuedUpdate> left = new ArrayList<>();
-      for (QueuedUpdate wanted : all.next()) {
-        if (waiting.get(wanted.update.key()) == wanted) {
-          left.add(wanted);
-        }
-      }
-      if (left.isEmpty()) {
-        all.remove();
-      } else if (backoff(left.get(0)) <= 0) {
-        return left;
-      }
-    }
-    return waiting.values().stream().filter(one -> backoff(one) <= 0).toList();
-  }
-
   /** Returns the first update and those that can share a change set with it. */
-  private synchronized List<QueuedUpdate> next(int maxBytes) throws InterruptedException {
-    List<QueuedUpdate> next = new ArrayList<>();
+  private List<Item> next(int maxBytes) throws InterruptedException {
+    List<Item> next = new ArrayList<>();
     int bytes = 0;
-    for (QueuedUpdate wanted : candidates()) {
+    Backlog waiting = backlog();
+    plan.update(waiting);
+    for (Item wanted : plan.candidates(waiting, host.nanoTime())) {
       if (FailureMarker.find(replica, changeSet(List.of(wanted))).isPresent()) {
         return List.of(wanted); // It must not reach a node again as part of a set.
       }
-      // New keys are kept apart because they may not need batches.
-      if (next.isEmpty() || (wanted.fits(next.get(0)) && isNew(wanted) == isNew(next.get(0)))) {
-        bytes += wanted.update.key().name().length() + wanted.update.fileBytes().length;
-        if (next.size() == ChangeSet.MAX_KEYS || (!next.isEmpty() && bytes > maxBytes)) {
+      if (next.isEmpty() || wanted.fits(next.get(0))) {
+        bytes += CombinedUpdate.size(wanted.update());
+        if (next.size() == CombinedUpdate.MAX_KEYS || (!next.isEmpty() && bytes > maxBytes)) {
+          LOG.log(
+              Level.WARNING,
+              ChangeSet.split(
+                  "a change of " + wanted.update().key().product(),
+                  "it exceeds the %d keys or %d bytes of one rolling update"
+                      .formatted(CombinedUpdate.MAX_KEYS, maxBytes)));
           return next;
         }
         next.add(wanted);
@@ -336,31 +253,36 @@ public final class RolloutQueue implements AutoCloseable {
   private @Nullable Running begin() throws InterruptedException {
     AgentStats agent = host.stats();
     boolean servesPeers = agent.tags().containsKey(Publisher.PEER_TAG);
-    List<QueuedUpdate> next = next(servesPeers ? MAX_BYTES : MAX_MESSAGE_BYTES);
+    List<Item> next = next(servesPeers ? CombinedUpdate.MAX_BYTES : MAX_MESSAGE_BYTES);
     Set<Key> elsewhere =
         replica.progress().stream()
             .filter(other -> !other.from().equals(agent.agentName()))
             .map(RolloutProgress::key)
             .collect(Collectors.toSet());
-    List<QueuedUpdate> free = new ArrayList<>();
+    List<Item> free = new ArrayList<>();
+    List<Item> busy = new ArrayList<>();
     NextVersion version = NextVersion.FIRST;
     long base = 0;
-    for (QueuedUpdate one : next) {
-      Key key = one.update.key();
+    for (Item one : next) {
+      Key key = one.update().key();
       Optional<Entry> newest = replica.store().entry(key);
-      boolean isPublished = newest.filter(entry -> entry.hasContentOf(one.update)).isPresent();
+      boolean isPublished = newest.filter(entry -> entry.hasContentOf(one.update())).isPresent();
       if (!isPublished && !elsewhere.contains(key)) {
         free.add(one);
         base += newest.map(entry -> entry.version().number()).orElse(-1L);
         version =
             version
                 .atLeast(NextVersion.of(replica, key).rollingNumber())
-                .atLeast(one.update.version().number());
-      } else if (remove(one)) {
-        one.owner.ended(one.update, FailureKind.BUSY, "");
+                .atLeast(one.update().version().number());
+      } else {
+        busy.add(one);
       }
     }
-    if (free.isEmpty()) {
+    for (Item one : remove(busy)) {
+      one.owner().ended(one.update(), FailureKind.BUSY, "");
+    }
+    if (free.stream().allMatch(one -> one.update().isDeletion())) {
+      publish(free, version.number()); // Deletions without a changed value need no batches.
       return null;
     }
     Optional<FailureMarker> verdict = FailureMarker.find(replica, changeSet(free));
@@ -369,16 +291,16 @@ public final class RolloutQueue implements AutoCloseable {
         changeSet(free)
             .asUpdate(verdict.map(FailureMarker::number).orElse(version.rollingNumber()));
     RolloutCoordinator coordinator =
-        RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst);
+        RolloutCoordinator.ofSource(host, options, update, free.get(0).isFirst());
     coordinator.follow(base);
-    coordinator.needsRecovery = wasInconclusive(free);
+    coordinator.needsRecovery = plan.wasInconclusive(free);
     // The previous coordinator may have stopped during the rollback.
-    verdict.ifPresent(known -> coordinator.rollout().failAgain(known.reason()));
+    verdict.ifPresent(coordinator.rollout()::recall);
     return new Running(free, coordinator);
   }
 
-  private static ChangeSet changeSet(List<QueuedUpdate> updates) {
-    return new ChangeSet(updates.stream().map(QueuedUpdate::update).toList());
+  private static CombinedUpdate changeSet(List<Item> updates) {
+    return new CombinedUpdate(updates.stream().map(Item::update).toList());
   }
 
   /** Stores and publishes the verdict before the rollback, during which this process may stop. */
@@ -407,33 +329,24 @@ public final class RolloutQueue implements AutoCloseable {
     String summary =
         "rolling update of %s: %s"
             .formatted(
-                Names.of(now.wanted.stream().map(one -> one.update.key().toString()).toList()),
+                Names.of(now.wanted.stream().map(one -> one.update().key().toString()).toList()),
                 text);
     LOG.log(Level.WARNING, Incident.fallback(ProblemCode.ROLLOUT_UNVERIFIED, summary, summary));
   }
 
-  private synchronized boolean remove(QueuedUpdate wanted) {
-    return waiting.remove(wanted.update.key(), wanted);
-  }
-
-  private synchronized boolean wasInconclusive(List<QueuedUpdate> set) {
-    Retry retry = retries.get(set.get(0).update.key().product());
-    return retry != null && retry.inconclusive.equals(set);
+  /** Removes updates, and returns those that their source had not replaced. */
+  @CanIgnoreReturnValue
+  private List<Item> remove(List<Item> set) {
+    Backlog before = backlog.getAndUpdate(last -> last.without(set));
+    return set.stream().filter(before::contains).toList();
   }
 
   private static Optional<FailureKind> outcome(Running now) {
     boolean isRepeated = now.coordinator.needsRecovery;
     return now.coordinator
         .rollout()
-        .end()
+        .failureKind()
         .map(how -> how == FailureKind.INCONCLUSIVE && isRepeated ? FailureKind.FAILED : how);
-  }
-
-  private synchronized void backOff(Running now, FailureKind how) {
-    Retry retry =
-        retries.computeIfAbsent(now.coordinator.update().key().product(), first -> new Retry());
-    retry.due = host.nanoTime() + retry.pauses.next().toNanos();
-    retry.inconclusive = how == FailureKind.INCONCLUSIVE ? now.wanted : retry.inconclusive;
   }
 
   private void end(Running now) throws InterruptedException {
@@ -446,13 +359,21 @@ public final class RolloutQueue implements AutoCloseable {
     if (!now.coordinator.rollout().stagedNodes().isEmpty()) {
       now.coordinator.verification().gaps().forEach(gap -> warn(now, gap));
     }
-    long number = now.coordinator.update().version().number();
-    for (QueuedUpdate wanted : now.wanted) {
-      boolean unused = remove(wanted);
-      // Publish even if the source has a newer value by now.
-      wanted.owner.succeeded(wanted.update.withNumber(number));
-    }
+    publish(now.wanted, now.coordinator.update().version().number());
     withdraw(now.coordinator);
+  }
+
+  private void publish(List<Item> set, long number) throws InterruptedException {
+    Map<Owner, List<Update>> owners = new LinkedHashMap<>();
+    remove(set); // Publish even if the source has a newer value by now.
+    for (Item wanted : set) {
+      owners
+          .computeIfAbsent(wanted.owner(), any -> new ArrayList<>())
+          .add(wanted.update().withNumber(number));
+    }
+    for (Map.Entry<Owner, List<Update>> owner : owners.entrySet()) {
+      owner.getKey().succeeded(owner.getValue());
+    }
   }
 
   /** Stops offering the content, which the nodes either have by now or do not need. */
@@ -471,40 +392,29 @@ public final class RolloutQueue implements AutoCloseable {
     now.coordinator.stopCommand();
     if (how == FailureKind.NOT_NOW || how == FailureKind.INCONCLUSIVE) {
       if (areWanted(now.wanted)) {
-        backOff(now, how);
-        for (QueuedUpdate wanted : now.wanted) {
-          wanted.owner.ended(wanted.update, how, reason + "; retrying");
+        plan.backOff(now.wanted, how == FailureKind.INCONCLUSIVE, backlog(), host.nanoTime());
+        for (Item wanted : now.wanted) {
+          wanted.owner().ended(wanted.update(), how, reason + "; retrying");
         }
       }
     } else if (now.wanted.size() > 1 && how != FailureKind.BUSY) {
-      halve(now.wanted);
+      if (areWanted(now.wanted)) {
+        plan.halve(now.wanted);
+      }
     } else {
+      Backlog before =
+          backlog.getAndUpdate(last ->
+              how == FailureKind.FAILED
+                  ? last.withFailure(now.wanted.get(0), reason)
+                  : last.without(now.wanted));
       long number = now.coordinator.update().version().number();
-      for (QueuedUpdate wanted : now.wanted) {
-        if (remove(wanted)) {
-          notifyEnded(wanted.owner, wanted.update.withNumber(number), how, reason);
+      for (Item wanted : now.wanted) {
+        if (before.contains(wanted)) {
+          wanted.owner().ended(wanted.update().withNumber(number), how, reason);
         }
       }
     }
     withdraw(now.coordinator);
-  }
-
-  private void notifyEnded(Owner owner, Update update, FailureKind how, String reason)
-      throws InterruptedException {
-    if (how == FailureKind.FAILED) {
-      synchronized (this) {
-        failed.put(update.key(), new Failed(update, reason));
-      }
-    }
-    owner.ended(update, how, reason);
-  }
-
-  private synchronized void halve(List<QueuedUpdate> set) {
-    // Only split the set if the source has not changed its values in the meantime.
-    if (areWanted(set)) {
-      halves.addFirst(set.subList(set.size() / 2, set.size()));
-      halves.addFirst(set.subList(0, set.size() / 2));
-    }
   }
 
   /**

@@ -12,6 +12,7 @@ import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * A Serf query that tells load balancers about a batch of a rolling update, and asks for a {@link
@@ -26,7 +27,7 @@ import java.util.Locale;
  * @param times the times of the batch as a whole
  * @param offset the number of updated nodes that precede {@code nodes}
  * @param nodes the {@linkplain Aliases aliases} of up to {@link #MAX_NODES} nodes of the batch
- * @param control the alias of an updated node that has rolled back for comparison; may be empty
+ * @param control the alias of an updated node that has rolled back for comparison
  */
 public record TrafficQuery(
     String product,
@@ -37,7 +38,7 @@ public record TrafficQuery(
     int offset,
     List<String> nodes,
     AcceptedEffects accepted,
-    String control) {
+    Optional<String> control) {
   /** The name of the query. */
   public static final String NAME = Queries.TRAFFIC.name();
 
@@ -60,9 +61,7 @@ public record TrafficQuery(
   /** Returns the payload that {@link #parse} reads. */
   public byte[] payload() {
     JsonObject.Builder json = JsonObject.builder();
-    if (!control.isEmpty()) {
-      json.put("c", control);
-    }
+    control.ifPresent(alias -> json.put("c", alias));
     return json.put("p", product)
         .put("u", update)
         .put("i", coordinator)
@@ -97,6 +96,6 @@ public record TrafficQuery(
         number(json.required("o")),
         Aliases.split(json.required("m")),
         new AcceptedEffects(Json.texts(json.required("a"))),
-        Json.text(json, "c"));
+        json.member("c").map(JsonValue::asText));
   }
 }

@@ -8,6 +8,7 @@ import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.rollout.Finding.Kind;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -25,13 +26,13 @@ import java.util.stream.Stream;
  *     healthy; earlier releases send none
  * @param isWarming whether an updated instance still gets less than its share of the requests;
  *     earlier releases never say so
- * @param isComplete whether all regressions and services have fitted
+ * @param isComplete whether all services have fitted, and all findings that are not excused
  */
 public record TrafficReport(
     int known,
     List<String> canaries,
     FailureRate seen,
-    List<Regression> regressions,
+    List<Finding> findings,
     List<RequestReport> services,
     List<String> idle,
     boolean isWarming,
@@ -42,6 +43,7 @@ public record TrafficReport(
   static final int MAX_CANARIES = 100;
 
   private static final int MAX_IDLE = 20;
+  private static final String EXCUSED = "excused";
 
   /** The room for rows, besides the other fields, the node's name and Serf's header. */
   private static final int MAX_BYTES = 700;
@@ -49,7 +51,7 @@ public record TrafficReport(
   public TrafficReport {
     canaries = List.copyOf(canaries);
     idle = idle.stream().distinct().limit(MAX_IDLE).toList();
-    regressions = regressions.stream().sorted(Regression.WORST_FIRST).toList();
+    findings = findings.stream().sorted(Finding.WORST_FIRST).toList();
     services = services.stream().sorted(RequestReport.WORST_FIRST).toList();
   }
 
@@ -63,9 +65,11 @@ public record TrafficReport(
     return services.stream().map(RequestReport::seen).reduce(FailureRate.NONE, FailureRate::plus);
   }
 
-  /** Returns the payload that {@link #parse} reads. */
+  /**
+   * Returns the payload that {@link #parse} reads. Excused findings have a field of their own,
+   * because a coordinator of an earlier release would fail the update for them.
+   */
   public byte[] payload() {
-
     JsonObject.Builder json = JsonObject.builder();
     if (isWarming) {
       json.put("warming", true);
@@ -75,16 +79,25 @@ public record TrafficReport(
     }
     int room = MAX_BYTES - MessageSize.of(json.build());
     int reserved = services.isEmpty() ? 0 : MessageSize.of(services.get(0).json());
-    List<Regression> worse = MessageSize.fitting(regressions, Regression::json, room - reserved);
-    room -= worse.stream().map(Regression::json).mapToInt(MessageSize::of).sum();
+    List<Finding> binding = findings.stream().filter(one -> !one.isExcused()).toList();
+    List<Finding> worse = MessageSize.fitting(binding, Finding::json, room - reserved);
+    room -= worse.stream().map(Finding::json).mapToInt(MessageSize::of).sum();
     List<RequestReport> rows = MessageSize.fitting(services, RequestReport::json, room);
+    room -= rows.stream().map(RequestReport::json).mapToInt(MessageSize::of).sum();
+    room -= MessageSize.of(JsonValue.of(EXCUSED));
+    List<Finding> excused =
+        MessageSize.fitting(
+            findings.stream().filter(Finding::isExcused).toList(), Finding::json, room);
+    if (!excused.isEmpty()) {
+      json.put(EXCUSED, Json.toArray(excused, Finding::json));
+    }
     return json.put("known", known)
         .put("canaries", String.join("", canaries))
         .put("failed", seen.failed())
         .put("total", seen.total())
-        .put("worse", Json.toArray(worse, Regression::json))
+        .put("worse", Json.toArray(worse, Finding::json))
         .put("counts", Json.toArray(rows, RequestReport::json))
-        .put("all", isComplete && worse.equals(regressions) && rows.equals(services))
+        .put("all", isComplete && worse.equals(binding) && rows.equals(services))
         .build()
         .compact()
         .getBytes(UTF_8);
@@ -97,17 +110,21 @@ public record TrafficReport(
    */
   public static TrafficReport parse(byte[] payload) {
     JsonObject json = JsonValue.parseMessage(payload).asObject();
+    Stream<Finding> excused = json.member(EXCUSED).stream().flatMap(TrafficReport::findings);
     return new TrafficReport(
         TrafficQuery.number(json.required("known")),
         Aliases.split(json.required("canaries")),
         RequestReport.rate(List.of(json.required("failed"), json.required("total")), 0),
-        rows(json.required("worse"), Regression.FIELDS)
-            .flatMap(row -> Regression.parse(row).stream())
+        Stream.concat(findings(json.required("worse")), excused.map(one -> one.as(Kind.EXCUSED)))
             .toList(),
         rows(json.required("counts"), RequestReport.FIELDS).map(RequestReport::parseRow).toList(),
         json.member("idle").map(Aliases::split).orElse(List.of()),
         Json.isTrue(json, "warming"),
         json.required("all").asBoolean());
+  }
+
+  private static Stream<Finding> findings(JsonValue json) {
+    return rows(json, Finding.FIELDS).flatMap(row -> Finding.parse(row).stream());
   }
 
   static Stream<List<JsonValue>> rows(JsonValue json, int fields) {

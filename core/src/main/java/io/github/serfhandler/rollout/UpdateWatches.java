@@ -6,6 +6,8 @@ import io.github.serfhandler.haproxy.traffic.Aliases;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.haproxy.traffic.InstanceTraffic;
 import io.github.serfhandler.haproxy.traffic.ServiceTraffic;
+import io.github.serfhandler.rollout.Baseline.Observations;
+import io.github.serfhandler.rollout.BatchComparison.Result;
 import io.github.serfhandler.rollout.RequestQuery.Phase;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -63,9 +66,42 @@ public final class UpdateWatches {
                 query.batch(), number -> new Batch(number, query.times().stagedAt(now)));
         batch.warmAt = now - TimeUnit.MILLISECONDS.toNanos(query.times().warmMillis());
         query.nodes().forEach(node -> nodes.putIfAbsent(node, batch));
-        nodes.remove(query.control());
+        query.control().ifPresent(nodes::remove);
         known = Math.max(known, query.offset() + query.nodes().size());
       }
+    }
+
+    long start() {
+      return batches.firstEntry().getValue().stagedAt;
+    }
+
+    /** Compares the instances of a service; empty if the update does not concern it. */
+    Optional<Result> compare(ServiceTraffic service, TrafficQuery query, long now) {
+      return service.inspect((instances, clients) -> {
+        if (!isOfProduct(service, query)
+            && instances.stream().noneMatch(one -> nodes.containsKey(one.alias()))) {
+          return Optional.empty();
+        }
+        if (query.times().phase() == Phase.ROLLED_BACK) {
+          instances.stream()
+              .filter(one ->
+                  nodes.containsKey(one.alias())
+                      || query.control().equals(Optional.of(one.alias())))
+              .forEach(one -> one.forgetSince(start()));
+          return Optional.empty();
+        }
+        Observations seen =
+            baselines
+                .computeIfAbsent(
+                    service, first -> new Baseline(instances, clients.history, start()))
+                .observe(instances, nodes, now);
+        Result result =
+            BatchComparison.compare(
+                service.service(), seen, clients, batches.lastEntry().getValue(), query);
+        result.retries().forEach(InstanceTraffic::retrySoon);
+        result.bypasses().forEach(InstanceTraffic::requestBypass);
+        return Optional.of(result);
+      });
     }
   }
 
@@ -88,31 +124,22 @@ public final class UpdateWatches {
     if (watch.batches.isEmpty()) {
       return TrafficReport.NONE;
     }
-    List<Regression> regressions = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
     List<RequestReport> reports = new ArrayList<>();
     List<String> idle = new ArrayList<>();
     for (ServiceTraffic service : services) {
-      regressions.addAll(
-          service.inspect(
-              (instances, clients) -> {
-                boolean isOwn = isOfProduct(service, query);
-                if (!isOwn
-                    && instances.stream().noneMatch(one -> watch.nodes.containsKey(one.alias()))) {
-                  return List.<Regression>of();
-                }
-                BatchComparison comparison =
-                    new BatchComparison(service, instances, clients, watch, query, now);
-                comparison.shareClients(!query.control().isEmpty());
-                comparison.report().ifPresent(reports::add);
-                if (comparison.isBatchIdle()) {
-                  // Only the coordinator knows whether the batch runs an instance that was never
-                  // used.
-                  idle.add(comparison.hasBatch() ? 0 : idle.size(), Aliases.of(service.service()));
-                }
-                return comparison.regressions().stream()
-                    .filter(one -> isOwn || !one.isServiceWide())
-                    .toList();
-              }));
+      watch
+          .compare(service, query, now)
+          .ifPresent(result -> {
+            result.findings().stream()
+                .filter(one -> isOfProduct(service, query) || !one.isServiceWide())
+                .forEach(findings::add);
+            result.report().ifPresent(reports::add);
+            if (result.isBatchIdle()) {
+              // Only the coordinator knows whether the batch runs an unused instance.
+              idle.add(result.hasBatch() ? 0 : idle.size(), Aliases.of(service.service()));
+            }
+          });
     }
     if (query.times().phase() == Phase.ROLLED_BACK) {
       watches.remove(query.update());
@@ -121,7 +148,7 @@ public final class UpdateWatches {
     boolean isWarming =
         services.stream().anyMatch(one -> one.isWarmingOn(watch.nodes.keySet(), now));
     return new TrafficReport(
-        watch.known, List.of(), seen, regressions, reports, idle, isWarming, true);
+        watch.known, List.of(), seen, findings, reports, idle, isWarming, true);
   }
 
   private static boolean isOfProduct(ServiceTraffic service, TrafficQuery query) {

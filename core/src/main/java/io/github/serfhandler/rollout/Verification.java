@@ -50,7 +50,7 @@ public record Verification(
         used,
         rollout.nodesWith(one -> one.isUsed() && one.isChecked()).size(),
         rollout.batches().stream()
-            .map(batch -> gate.seen(batch.number()))
+            .map(batch -> gate.summary(batch.number()).seen())
             .reduce(FailureRate.NONE, FailureRate::plus),
         !options.verify().isEmpty(),
         !options.accepted().entries().isEmpty(),

@@ -21,7 +21,7 @@ record WaitDescriber(Rollout rollout, Peers peers, long soakSeconds) {
    * @param quiet the nodes of the next batch that were asked whether they are still running
    * @param hold see {@link Rollout#hold}
    */
-  Optional<Wait> staging(List<Peer> quiet, String hold) {
+  Optional<Wait> staging(List<Peer> quiet, Optional<String> hold) {
     List<String> nodes = rollout.latestNodes();
     if (nodes.isEmpty()) {
       return preparing();
@@ -38,7 +38,7 @@ record WaitDescriber(Rollout rollout, Peers peers, long soakSeconds) {
             .or(this::fetching)
             .or(() -> offered.flatMap(peer -> describeWait(peer).stream()).findFirst())
             .or(() -> describeQuiet(quiet))
-            .or(() -> Optional.of(hold).filter(reason -> !reason.isEmpty() && rollout.isSoaked()))
+            .or(() -> hold.filter(reason -> rollout.isSoaked()))
             .orElse("waiting for the soak time of %d s".formatted(soakSeconds));
     return Optional.of(new Wait(stage, detail));
   }

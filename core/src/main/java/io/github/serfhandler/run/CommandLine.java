@@ -59,11 +59,10 @@ public final class CommandLine {
                 : Stream.of(pathBytes.split(":", -1))
                     .filter(ExecScript::isEncodable)
                     .map(folder -> Path.of(ExecScript.decoded(folder), name)))
-            .filter(
-                file ->
-                    !name.isEmpty()
-                        && !Files.notExists(file)
-                        && (name.contains("/") || Files.isRegularFile(file)))
+            .filter(file ->
+                !name.isEmpty()
+                    && !Files.notExists(file)
+                    && (name.contains("/") || Files.isRegularFile(file)))
             .toList();
     if (files.isEmpty() && (name.contains("/") || ExecScript.isEncodable(pathBytes))) {
       String where =
@@ -142,29 +141,27 @@ public final class CommandLine {
     Stream.concat(environment.keySet().stream(), variables.keySet().stream())
         .filter(one -> !ExecScript.isShellName(one) && !System.getenv().containsKey(one))
         .findFirst()
-        .ifPresent(
-            one ->
-                log.accept(
-                    "%s may not receive variables with names such as %s, because /usr/bin/env has no -S; %s"
-                        .formatted(name, SafeText.quote(one), REMEDY)));
+        .ifPresent(one ->
+            log.accept(
+                "%s may not receive variables with names such as %s, because /usr/bin/env has no -S; %s"
+                    .formatted(name, SafeText.quote(one), REMEDY)));
   }
 
   private ExecScript script(Map<String, String> base, Map<String, String> variables) {
     Map<String, String> all = new LinkedHashMap<>(base);
-    variables.forEach(
-        (variable, value) -> {
-          if (variable.isEmpty() || variable.contains("=") || variable.contains("\0")) {
-            throw failure(
-                "%s is not a valid environment variable name; rename it"
-                    .formatted(SafeText.quote(variable)));
-          }
-          if (value.indexOf('\0') >= 0) {
-            throw failure(
-                "the value of %s contains a NUL character, which is not allowed in environment variables; remove it"
-                    .formatted(variable));
-          }
-          all.put(ExecScript.bytes(variable), ExecScript.bytes(value));
-        });
+    variables.forEach((variable, value) -> {
+      if (variable.isEmpty() || variable.contains("=") || variable.contains("\0")) {
+        throw failure(
+            "%s is not a valid environment variable name; rename it"
+                .formatted(SafeText.quote(variable)));
+      }
+      if (value.indexOf('\0') >= 0) {
+        throw failure(
+            "the value of %s contains a NUL character, which is not allowed in environment variables; remove it"
+                .formatted(variable));
+      }
+      all.put(ExecScript.bytes(variable), ExecScript.bytes(value));
+    });
     List<String> words = new ArrayList<>(argv);
     Optional<Path> file = find();
     if (file.isPresent()) {

@@ -127,12 +127,11 @@ final class ExecScript {
         }
       }
     }
-    exported.forEach(
-        (name, value) -> {
-          if (isShellName(name)) {
-            script.append("command export ").append(quoted(name + "=" + value)).append('\n');
-          }
-        });
+    exported.forEach((name, value) -> {
+      if (isShellName(name)) {
+        script.append("command export ").append(quoted(name + "=" + value)).append('\n');
+      }
+    });
     return script
         + "shift $(($# - %d)); set -- %s \"$@\"\n".formatted(argv.size() - 1, quoted(argv.get(0)))
         + exec("", unwanted);
@@ -144,12 +143,11 @@ final class ExecScript {
     Map<String, String> environment = builder.environment();
     environment.clear();
     StringBuilder script = new StringBuilder();
-    exported.forEach(
-        (name, value) -> {
-          boolean isEscaped = !isEncodable(value) && isShellName(name);
-          script.append(isEscaped ? DECODE.formatted(name) : "");
-          environment.put(decoded(name), isEscaped ? escaped(value) : decoded(value));
-        });
+    exported.forEach((name, value) -> {
+      boolean isEscaped = !isEncodable(value) && isShellName(name);
+      script.append(isEscaped ? DECODE.formatted(name) : "");
+      environment.put(decoded(name), isEscaped ? escaped(value) : decoded(value));
+    });
     boolean isEscaped = !argv.stream().allMatch(ExecScript::isEncodable);
     if (isEscaped) {
       String word = CARRIER + "WORD";

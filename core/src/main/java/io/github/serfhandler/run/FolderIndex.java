@@ -154,15 +154,14 @@ final class FolderIndex {
    */
   SortedMap<Key, String> keys(KvFolder folder) {
     SortedMap<Key, String> found = new TreeMap<>();
-    products.forEach(
-        (product, listing) -> {
-          listing.pairs().entrySet().stream()
-              .filter(pair -> pair.getValue().startsWith(folder.prefix()))
-              .forEach(pair -> found.put(pair.getKey(), pair.getValue()));
-          if (folder.isFolderOf(product)) {
-            listing.others().forEach(key -> found.put(key, folder.prefix() + key.name()));
-          }
-        });
+    products.forEach((product, listing) -> {
+      listing.pairs().entrySet().stream()
+          .filter(pair -> pair.getValue().startsWith(folder.prefix()))
+          .forEach(pair -> found.put(pair.getKey(), pair.getValue()));
+      if (folder.isFolderOf(product)) {
+        listing.others().forEach(key -> found.put(key, folder.prefix() + key.name()));
+      }
+    });
     for (Map.Entry<String, Listing> entry : List.copyOf(products.entrySet())) {
       String product = entry.getKey();
       Listing listing = entry.getValue();

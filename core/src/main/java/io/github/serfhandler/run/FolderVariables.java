@@ -42,24 +42,22 @@ final class FolderVariables {
   static Map<String, String> of(
       KvFolder folder, SortedMap<Key, String> names, Function<Key, JsonObject> contents) {
     SortedMap<String, List<Key>> byName = new TreeMap<>();
-    names.forEach(
-        (key, name) -> {
-          if (!name.endsWith("/")) {
-            byName.computeIfAbsent(name, any -> new ArrayList<>()).add(key);
-          }
-        });
+    names.forEach((key, name) -> {
+      if (!name.endsWith("/")) {
+        byName.computeIfAbsent(name, any -> new ArrayList<>()).add(key);
+      }
+    });
     Map<String, String> sanitized = new TreeMap<>();
     Map<String, String> verbatim = new TreeMap<>();
-    byName.forEach(
-        (name, keys) -> {
-          Key key = KvMapping.choose(name, keys, contents);
-          String variable = name.substring(folder.prefix().length());
-          String value = text(name, key, contents.apply(key));
-          sanitized.put(NOT_PORTABLE.matcher(variable).replaceAll("_"), value);
-          if (VERBATIM.matcher(variable).matches()) {
-            verbatim.put(variable, value);
-          }
-        });
+    byName.forEach((name, keys) -> {
+      Key key = KvMapping.choose(name, keys, contents);
+      String variable = name.substring(folder.prefix().length());
+      String value = text(name, key, contents.apply(key));
+      sanitized.put(NOT_PORTABLE.matcher(variable).replaceAll("_"), value);
+      if (VERBATIM.matcher(variable).matches()) {
+        verbatim.put(variable, value);
+      }
+    });
     sanitized.putAll(verbatim);
     return sanitized;
   }

@@ -77,14 +77,13 @@ final class MergedVariables {
   /** Returns the fields of one key that no later key has replaced. */
   private static JsonObject remainder(Map<?, ?> tree, int layer) {
     JsonObject.Builder fields = JsonObject.builder();
-    tree.forEach(
-        (name, value) -> {
-          if (value instanceof Map<?, ?> nested) {
-            fields.put(String.valueOf(name), remainder(nested, layer));
-          } else if (value instanceof Leaf leaf && leaf.layer() == layer) {
-            fields.put(String.valueOf(name), leaf.value());
-          }
-        });
+    tree.forEach((name, value) -> {
+      if (value instanceof Map<?, ?> nested) {
+        fields.put(String.valueOf(name), remainder(nested, layer));
+      } else if (value instanceof Leaf leaf && leaf.layer() == layer) {
+        fields.put(String.valueOf(name), leaf.value());
+      }
+    });
     return fields.build();
   }
 }

@@ -28,15 +28,13 @@ import java.util.TreeSet;
  * @param slots this node's time slot for each product, in millionths of a {@code spread}
  * @param rollingKeys the keys that currently have a rolling update in progress
  * @param localServices the services that this node runs, as {@code PRODUCT/SERVICE}
- * @param isPaused whether the daemon is writing keys that change together
  */
-record NodeInfo(
-    Map<String, Long> slots, Set<String> rollingKeys, Set<String> localServices, boolean isPaused) {
+record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> localServices) {
   static final String FILE = "run.json";
 
   private static final long SLOT_SCALE = 1_000_000;
 
-  static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys, boolean isPaused) {
+  static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys) {
     Map<String, Long> slots = new TreeMap<>();
     for (String product : snapshot.subscription().products()) {
       slots.put(
@@ -47,7 +45,7 @@ record NodeInfo(
         snapshot.node(snapshot.self()).map(Node::services).orElse(List.of())) {
       localServices.add(one.product() + "/" + one.service());
     }
-    return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices, isPaused);
+    return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices);
   }
 
   /**
@@ -63,7 +61,6 @@ record NodeInfo(
             .put("slots", Json.toObject(slots, JsonValue::of))
             .put("turns", JsonArray.ofTexts(List.copyOf(rollingKeys)))
             .put("own", JsonArray.ofTexts(List.copyOf(localServices)))
-            .put("paused", isPaused)
             .build()
             .indented()
         + "\n";
@@ -73,7 +70,7 @@ record NodeInfo(
   static Optional<NodeInfo> read(FileStore store, Path confDir) {
     try {
       return store
-          .read(confDir.resolve(StateFile.FOLDER).resolve(FILE), 1 << 20)
+          .read(confDir.resolve(StateFile.FOLDER).resolve(FILE), 16 << 20)
           .map(JsonValue::parse)
           .map(NodeInfo::parse);
     } catch (StoreException | JsonException e) {
@@ -85,7 +82,6 @@ record NodeInfo(
     return new NodeInfo(
         Json.toMap(json.required("slots"), JsonValue::asLong),
         Set.copyOf(Json.texts(json.required("turns"))),
-        Set.copyOf(Json.texts(json.required("own"))),
-        Json.isTrue(json, "paused"));
+        Set.copyOf(Json.texts(json.required("own"))));
   }
 }

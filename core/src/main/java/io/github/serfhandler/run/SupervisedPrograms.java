@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -58,7 +59,6 @@ public final class SupervisedPrograms implements KeyWatchers {
   private long readAt;
   private @Nullable Snapshot snapshot;
   private boolean isWritten;
-  private boolean isPaused;
 
   /** Creates the object without any I/O. */
   public SupervisedPrograms(Scheduler scheduler, Path confDir, FileStore store, System.Logger log) {
@@ -89,24 +89,16 @@ public final class SupervisedPrograms implements KeyWatchers {
     }
     changes.track();
     if (!isWritten && snapshot != null) {
-      nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys, isPaused).text());
+      nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys).text());
       isWritten = nodeInfoFile.isWritten();
     }
   }
 
   @Override
-  public synchronized void setRolling(String key, boolean takes) {
-    isWritten &= !(takes ? rollingKeys.add(key) : rollingKeys.remove(key));
+  public synchronized void setRolling(Collection<String> keys, boolean takes) {
+    isWritten &= !(takes ? rollingKeys.addAll(keys) : rollingKeys.removeAll(Set.copyOf(keys)));
     writeStatus();
     changes.fire(); // The task retries a failed write.
-  }
-
-  @Override
-  public synchronized void setPaused(boolean pauses) {
-    isPaused = pauses;
-    isWritten = false;
-    writeStatus();
-    changes.fire();
   }
 
   @Override
@@ -157,15 +149,14 @@ public final class SupervisedPrograms implements KeyWatchers {
     Stream<Problem> outdated =
         reports().stream()
             .filter(Report::isFailure)
-            .map(
-                report ->
-                    Problem.warning(
-                            ProblemCode.PROGRAM_OUTDATED,
-                            report.program()
-                                + " is not running with the newest "
-                                + describeKeys(report))
-                        .because(report.reason())
-                        .fix("correct the cause, or roll back: serf-handler config rollback"));
+            .map(report ->
+                Problem.warning(
+                        ProblemCode.PROGRAM_OUTDATED,
+                        report.program()
+                            + " is not running with the newest "
+                            + describeKeys(report))
+                    .because(report.reason())
+                    .fix("correct the cause, or roll back: serf-handler config rollback"));
     return Stream.concat(memory, outdated).distinct().toList();
   }
 
@@ -210,10 +201,9 @@ public final class SupervisedPrograms implements KeyWatchers {
           .filter(one -> one.isFailure() || one.isOom())
           .filter(
               any -> Math.abs(System.currentTimeMillis() - file.lastModified()) < FAILURE_MILLIS)
-          .filter(
-              one ->
-                  one.versions().entrySet().stream()
-                      .allMatch(key -> number(Key.parse(key.getKey())) == key.getValue()));
+          .filter(one ->
+              one.versions().entrySet().stream()
+                  .allMatch(key -> number(Key.parse(key.getKey())) == key.getValue()));
     } catch (IOException | RejectedException e) {
       return Optional.empty(); // Not a report.
     }

@@ -127,11 +127,10 @@ public final class Supervisor {
       boolean unused = files.refresh();
       return child.run(files.values().variables(), pid -> {});
     }
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, error) -> {
-          OutOfMemory.record(error);
-          log.accept("Exception in thread " + thread.getName() + ": " + error);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, error) -> {
+      OutOfMemory.record(error);
+      log.accept("Exception in thread " + thread.getName() + ": " + error);
+    });
     try (report) {
       for (refresh(); values == null && !child.isShuttingDown(); refresh()) {
         writeReport(problem, /* isFailure= */ false);
@@ -246,9 +245,8 @@ public final class Supervisor {
   private boolean watch(Values given) throws InterruptedException {
     RestartPlan plan = new RestartPlan(given);
     for (child.await(POLL); child.isRunning(); child.await(POLL)) {
-      // Read this before the values, so that the values are complete when a pause has ended.
       Optional<NodeInfo> nodeInfo = NodeInfo.read(store, confDir);
-      if (System.nanoTime() - pausedUntil >= 0 && !isPaused(nodeInfo)) {
+      if (System.nanoTime() - pausedUntil >= 0) {
         refresh();
       }
       Values now = Objects.requireNonNull(values);
@@ -259,7 +257,6 @@ public final class Supervisor {
                       .filter(known -> !known.localServices().contains(name.toString()))
                       .isPresent();
       if (plan.isDue(now, isRelevant, slot(nodeInfo), System.nanoTime())
-          && !isPaused(nodeInfo)
           && !child.isShuttingDown()
           && (options.signal().isPresent() || canRestart(now))) {
         if (options.signal().isEmpty()) {
@@ -289,10 +286,6 @@ public final class Supervisor {
       }
     }
     return false;
-  }
-
-  private static boolean isPaused(Optional<NodeInfo> nodeInfo) {
-    return nodeInfo.filter(NodeInfo::isPaused).isPresent();
   }
 
   private Duration slot(Optional<NodeInfo> nodeInfo) {
@@ -335,9 +328,7 @@ public final class Supervisor {
       // Read this before refreshing the values, so that no change is missed.
       isStaged = isInRollingUpdate(NodeInfo.read(store, confDir));
       refresh();
-      if (!Objects.requireNonNull(values).config().equals(given.config())
-          && !isPaused(NodeInfo.read(store, confDir))) {
-        refresh(); // A pause may have ended since the values were read.
+      if (!Objects.requireNonNull(values).config().equals(given.config())) {
         return true;
       }
     }

@@ -2,6 +2,7 @@ package io.github.serfhandler.run;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.config.ChangeSetBarrier;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeySelector;
 import io.github.serfhandler.config.KvFolder;
@@ -77,7 +78,18 @@ final class ValueFiles {
    *
    * @throws StoreException if the file of a key cannot be read; the next call retries
    */
-  boolean refresh() {
+  boolean refresh() throws InterruptedException {
+    ChangeSetBarrier barrier = new ChangeSetBarrier(confDir, store);
+    boolean isChanged = false;
+    FileFingerprint before;
+    do { // The keys of a change set must all be old or all be new.
+      before = barrier.await();
+      isChanged |= readChanged();
+    } while (!before.equals(barrier.state()));
+    return isChanged;
+  }
+
+  private boolean readChanged() {
     boolean isChanged =
         ifChanged(confDir.resolve(new JsonRenderer().fileName()), this::readServices);
     isChanged |= refreshFolders();
@@ -237,10 +249,9 @@ final class ValueFiles {
     }
     return file.update()
         .flatMap(Update::content)
-        .orElseThrow(
-            () ->
-                new RenderException(
-                    "cannot use %s: %s; publish it again"
-                        .formatted(key.file(confDir), file.problem())));
+        .orElseThrow(() ->
+            new RenderException(
+                "cannot use %s: %s; publish it again"
+                    .formatted(key.file(confDir), file.problem())));
   }
 }

@@ -26,11 +26,10 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
   /** Returns the variables, named as in {@code .env} files and {@code services.env}. */
   Map<String, String> variables() {
     SortedMap<String, SortedMap<String, List<Instance>>> products = new TreeMap<>();
-    services.forEach(
-        (name, instances) ->
-            products
-                .computeIfAbsent(name.product(), any -> new TreeMap<>())
-                .put(name.service(), instances));
+    services.forEach((name, instances) ->
+        products
+            .computeIfAbsent(name.product(), any -> new TreeMap<>())
+            .put(name.service(), instances));
     Utf8Buffer text = new Utf8Buffer();
     new EnvRenderer().render(Snapshot.of(new View(products, List.of())), text);
     Map<String, String> all = new TreeMap<>();
@@ -50,10 +49,9 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
   Optional<ServiceName> firstWithExtraInstance(Values other, Predicate<ServiceName> counts) {
     return services.entrySet().stream()
         .filter(one -> counts.test(one.getKey()))
-        .filter(
-            one ->
-                !new HashSet<>(other.services.getOrDefault(one.getKey(), List.of()))
-                    .containsAll(one.getValue()))
+        .filter(one ->
+            !new HashSet<>(other.services.getOrDefault(one.getKey(), List.of()))
+                .containsAll(one.getValue()))
         .map(Map.Entry::getKey)
         .findFirst();
   }

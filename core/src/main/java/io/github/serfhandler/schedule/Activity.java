@@ -4,9 +4,9 @@ package io.github.serfhandler.schedule;
  * The list of the daemon's workers, and of what wakes each of them (ADR 3).
  *
  * <p>Each entry names the class that owns the worker, and then its events and deadlines. A reactive
- * worker runs {@link Reactions}, so its entry also names the classes whose state or files it tracks
- * by calling their getters. The architecture test checks each owner, and that this list names all
- * such classes.
+ * worker finds its inputs by reading them (see {@link Reactions}), so its entry names their
+ * classes. The architecture test checks each owner, and that this list names all classes that
+ * track.
  *
  * <p>The main thread is reactive too. It wakes for a signal to the process, a pass of {@code
  * SnapshotPipeline}, an edit of a plain file or its inputs, and the tasks on disk of the {@code
@@ -40,40 +40,16 @@ public enum Activity {
    * HandlerModule}.
    */
   SNAPSHOTS("snapshots", Threads.OWN, Disk.FORBIDDEN),
-  /**
-   * {@code Agent}: reactive, for the tasks in memory of the {@code Registry}. A grace period ends,
-   * a second passes while a problem lasts, or one of these sources changes:
-   *
-   * <ul>
-   *   <li>the process: {@code Daemon}, {@code Watchdog}, {@code BackgroundLog}, {@code
-   *       OutOfMemory}, {@code DiskAccess}, {@code FileEvents}, {@code CpuThrottle}, {@code
-   *       RecentIncidents}, {@code History}, {@code NetworkServices}, {@code MetricsFile}, {@code
-   *       StatusModule}, {@code ProblemList}
-   *   <li>discovery: {@code ChangeLogger}, {@code SnapshotWarnings}, {@code RetentionModule},
-   *       {@code ZoneProblems}, {@code RequiredServices}, {@code MissingRecords}, {@code
-   *       RouteProblems}
-   *   <li>the cluster: {@code ClusterMonitor}, {@code NodeMemory}, {@code ReasonQueries}, {@code
-   *       ReachabilityMonitor}, {@code SuspectChanges}, {@code GossipBudget}
-   *   <li>membership: {@code NameConflict}, {@code RejectedJoins}, {@code AddressWatch}, {@code
-   *       IdentityGuard}, {@code EphemeralReaper}
-   *   <li>services: {@code LocalServices}, {@code ServiceMonitor}, {@code DefinitionResolver},
-   *       {@code RegistryWriter}, {@code ContainerWatcher}, {@code MetadataPublisher}, {@code
-   *       SelfTester}, {@code TcpFallback}
-   *   <li>files: {@code FileGroup}, {@code GroupFile}, {@code TemplateRenderer}, {@code
-   *       RequestMonitor}, {@code ConnectionMonitor}
-   *   <li>configuration: {@code ConfigProblems}, {@code PeerPortTag}, {@code Rejections}, {@code
-   *       Purges}, {@code NodeRollouts}, {@code Sources}, {@code SourceLog}
-   *   <li>handlers: {@code AgentConnection}, {@code AgentHandlers}, {@code HandlerQueue}, {@code
-   *       ConfigCallbacks}, {@code HandlerModule}
-   * </ul>
-   */
+  /** {@code Agent}: an input or a deadline of a task in memory of the {@code Registry}. */
   PROBLEMS("problems", Threads.SHARED, Disk.FORBIDDEN),
   /** {@code RetentionModule}: a lost node's address needs probes, or the next probe is due. */
   LOST_NODES("lost-nodes", Threads.SHARED, Disk.FORBIDDEN),
   /** {@code NameConflict}: the Serf agent becomes reachable or logs a line, or a retry is due. */
   SERF_LOG("serf-log", Threads.OWN, Disk.ALLOWED),
-  /** {@code ClusterMonitor}: a snapshot, a request for the status, or a due query. */
-  CLUSTER_STATUS("cluster-status", Threads.SHARED, Disk.ALLOWED),
+  /** {@code ClusterMonitor}: a snapshot, a request for the status, responses, or a due query. */
+  CLUSTER_STATUS("cluster-status", Threads.SHARED, Disk.FORBIDDEN),
+  /** {@code ClusterMonitor}: a query to send. */
+  STATUS_QUERIES("cluster-status", Threads.SHARED, Disk.ALLOWED),
   /** {@code ReasonQueries}: a request for reasons, or a postponed query. */
   DOWN_REASONS("down-reasons", Threads.SHARED, Disk.ALLOWED),
   /**
@@ -134,6 +110,8 @@ public enum Activity {
   SERVICE_TAGS("service-tags", Threads.SHARED, Disk.ALLOWED),
   /** {@code ServiceMonitor}: the next lookup of the host names in service definitions. */
   SERVICE_NAMES("service-names", Threads.SHARED, Disk.ALLOWED),
+  /** {@code ServiceMonitor}: the lookup of one such name, and the probes of its addresses. */
+  SERVICE_LOOKUPS("service-names", Threads.OWN, Disk.ALLOWED),
   /** {@code RegistryWriter}: a request to save the registry. */
   SERVICES("services", Threads.SHARED, Disk.ALLOWED),
   /** {@code ContainerWatcher}: an event from Docker, or a due reconnection. */
@@ -232,9 +210,9 @@ public enum Activity {
   API_NAMES("api-names", Threads.OWN, Disk.ALLOWED),
   /** {@code HostNames}: the next refresh of the registered host names. */
   HOST_NAMES("host-names", Threads.SHARED, Disk.ALLOWED),
-  /** {@code HostNames}: the lookups of one user in such a refresh. */
+  /** {@code HostNames}: the lookup of one name in such a refresh. */
   HOST_LOOKUPS("host-names", Threads.OWN, Disk.ALLOWED),
-  /** {@code PageState}: a request for the dashboard's state, or a change in it. */
+  /** {@code PageState}: a request for the dashboard's state, a change in it, or its saving. */
   DASHBOARD("dashboard", Threads.OWN, Disk.ALLOWED),
   /** {@code PageState}: a scheduled update of that state. */
   DASHBOARD_TIMER("dashboard-timer", Threads.SHARED, Disk.ALLOWED),

@@ -72,12 +72,14 @@ public final class DiskAccess implements AutoCloseable {
     return PROCESS.stalled(System.nanoTime());
   }
 
-  /** Makes the current task of {@link Reactions} run whenever a stall can begin. */
-  public static void trackStalls() {
-    BEGINNINGS.track();
-    if (PROCESS.isBusy()) {
-      Reactions.pollIn(Duration.ofSeconds(1));
-    }
+  /** Returns the input that changes whenever a stall can begin. */
+  public static Input beginnings() {
+    return BEGINNINGS;
+  }
+
+  /** Returns whether an operation is in progress, which may turn into a stall. */
+  public static boolean isBusy() {
+    return PROCESS.isBusy();
   }
 
   /** Runs a task that must not touch a file. */

@@ -329,6 +329,10 @@ public final class FileEvents {
     return FAILURE.get();
   }
 
+  public static Input failures() {
+    return FAILURE;
+  }
+
   @SuppressWarnings("try") // The body does not reference the access.
   private static @Nullable Watch watchEntries(Path directory) throws IOException {
     try (DiskAccess access = DiskAccess.begin(directory)) {
@@ -429,7 +433,7 @@ public final class FileEvents {
   private static synchronized WatchService service() throws IOException {
     if (service == null) {
       WatchService opened = FileSystems.getDefault().newWatchService();
-      new WorkerThread(Activity.FILE_EVENTS)
+      new WorkerThread(Activity.FILE_EVENTS, /* timer= */ null)
           .start(() -> dispatch(opened), System.getLogger(FileEvents.class.getPackageName()));
       service = opened;
     }

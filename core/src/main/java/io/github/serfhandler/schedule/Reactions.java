@@ -12,17 +12,18 @@ import org.jspecify.annotations.Nullable;
  * Runs each of its tasks when an input of that task changes, or at the next time at which its
  * result can change (ADR 3). Confined to one thread at a time; any thread may change an input.
  *
- * <p>A task declares its inputs by reading them, anew in each run:
+ * <p>A task subscribes to its inputs when it is added, and states its deadlines while it runs:
  *
  * <pre>{@code
- * reactions.add("report", Duration.ZERO, () -> {
- *   List<String> found = failures.get();      // a Tracked value, or state with a Trigger
- *   FileEvents.track(file);                   // a file
- *   if (Reactions.isDue(deadline - now)) {    // a time
- *     report.set(found);
+ * reactions.add("report", Duration.ZERO, failures, () -> {
+ *   if (Reactions.isDue(deadline - now)) {
+ *     report.set(failures.get());
  *   }
  * });
  * }</pre>
+ *
+ * <p>A task that is added without inputs finds them anew in each run, by {@link Trigger#track} and
+ * {@link FileEvents#track}. That suits inputs that depend on the data, such as a template's files.
  *
  * <p>As a safety net, all tasks also run at a long interval. If that changes a result, an event was
  * lost, which is logged and counted as a {@linkplain #repairs repair}.
@@ -34,6 +35,9 @@ public final class Reactions {
   /** The start of the log line for a repair. */
   public static final String REPAIR_MESSAGE =
       "the periodic comparison found a change without an event: ";
+
+  /** The end of the message for a task that would miss a change. */
+  public static final String UNDECLARED = " reads an input to which it has not subscribed";
 
   /** How long an event may lag behind its change, and the delay after a task has thrown. */
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
@@ -72,8 +76,15 @@ public final class Reactions {
    * @param spacing the minimum time from one run to a run for changed inputs, which combines a
    *     burst
    */
+  public void add(String name, Duration spacing, Input input, Runnable work) {
+    Task task = new Task(name, spacing.toNanos(), work, /* findsInputs= */ false);
+    tasks.add(task);
+    input.subscribe(task);
+  }
+
+  /** Adds a task that finds its inputs by reading them. */
   public void add(String name, Duration spacing, Runnable work) {
-    tasks.add(new Task(name, spacing.toNanos(), work));
+    tasks.add(new Task(name, spacing.toNanos(), work, /* findsInputs= */ true));
   }
 
   /**
@@ -152,7 +163,12 @@ public final class Reactions {
   }
 
   /** One task. Only {@link #inputChanged} is thread-safe. */
-  final class Task {
+  public final class Task {
+    final boolean findsInputs;
+
+    /** Whether the last run has read tracked state without a subscription. */
+    boolean hasUndeclaredInput;
+
     private final String name;
     private final long spacing;
     private final Runnable work;
@@ -168,7 +184,8 @@ public final class Reactions {
     private boolean isPolling;
     private boolean hasNewResult;
 
-    private Task(String name, long spacing, Runnable work) {
+    private Task(String name, long spacing, Runnable work, boolean findsInputs) {
+      this.findsInputs = findsInputs;
       this.name = name;
       this.spacing = spacing;
       this.work = work;
@@ -228,10 +245,12 @@ public final class Reactions {
       deadline = now + LONGEST;
       isPolling = false;
       hasNewResult = false;
+      hasUndeclaredInput = false;
       boolean isDone = false;
       CURRENT.set(this);
       try {
         work.run();
+        assert isPolling || !hasUndeclaredInput : "the task " + name + UNDECLARED;
         isDone = true;
       } finally {
         CURRENT.set(outer);

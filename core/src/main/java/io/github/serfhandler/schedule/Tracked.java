@@ -2,8 +2,8 @@ package io.github.serfhandler.schedule;
 
 import java.util.Objects;
 
-/** A volatile, immutable value whose changes schedule the {@link Reactions} that read it. */
-public final class Tracked<T> {
+/** A volatile, immutable value whose changes schedule the {@link Reactions} that depend on it. */
+public final class Tracked<T> implements Input {
   private final Trigger changes = new Trigger();
   private volatile T value;
 
@@ -11,7 +11,12 @@ public final class Tracked<T> {
     value = initial;
   }
 
-  /** Returns the value, and makes it an input of the current task, if there is one. */
+  @Override
+  public void subscribe(Reactions.Task task) {
+    changes.subscribe(task);
+  }
+
+  /** Returns the value; see {@link Trigger#track}. */
   public T get() {
     changes.track();
     return value;

@@ -35,7 +35,7 @@ public final class WorkerThread implements AutoCloseable {
     T run() throws E, InterruptedException;
   }
 
-  private static final long STACK_BYTES = 256 * 1024;
+  static final long STACK_BYTES = 256 * 1024;
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long MAX_WAIT_NANOS = TimeUnit.DAYS.toNanos(1);
 
@@ -51,26 +51,16 @@ public final class WorkerThread implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Thread interruptible;
 
-  private volatile SharedThreads.@Nullable Job shared;
+  private volatile @Nullable Job shared;
 
   private final Activity activity;
 
-  /** The threads of all shared workers. They exit when none is left. */
-  private static final class Housekeeping {
-    private static final SharedThreads THREADS =
-        new SharedThreads(
-            "housekeeping",
-            e ->
-                System.getLogger(WorkerThread.class.getPackageName())
-                    .log(Level.WARNING, "cannot start a thread, so slow tasks delay others", e));
+  /** Runs the task; null if this worker has a thread of its own. */
+  private final @Nullable Timer timer;
 
-    static {
-      THREADS.start();
-    }
-  }
-
-  WorkerThread(Activity activity) {
+  WorkerThread(Activity activity, @Nullable Timer timer) {
     this.activity = activity;
+    this.timer = timer;
   }
 
   /** Returns the name that the thread has while it runs the task. */
@@ -84,14 +74,24 @@ public final class WorkerThread implements AutoCloseable {
    *
    * @param log receives unexpected exceptions, after which the task runs again
    */
-  public synchronized void start(Task task, System.Logger log) {
+  public void start(Task task, System.Logger log) {
+    start(timer, name(), task, log);
+  }
+
+  /** Like {@link #start}, on other threads than those of the scheduler, and under another name. */
+  public synchronized void start(
+      @Nullable Timer threads, String name, Task task, System.Logger log) {
     if (isStarted()) {
       return;
     }
-    if (activity.threads != Activity.Threads.SHARED) {
-      thread = startDaemon(name(), () -> work(task, log));
+    if (threads == null) {
+      Thread own = DaemonThreads.create(name, () -> work(task, log), STACK_BYTES);
+      own.start();
+      thread = own;
     } else if (!closed) {
-      Housekeeping.THREADS.add(name(), this, task, log);
+      Job job = new Job(threads, name, () -> run(task, log));
+      shared = job;
+      job.schedule(0);
     }
   }
 
@@ -103,17 +103,6 @@ public final class WorkerThread implements AutoCloseable {
   /** Returns whether {@link #start} has succeeded, even if the thread has ended since. */
   public synchronized boolean isStarted() {
     return thread != null || shared != null;
-  }
-
-  static Thread startDaemon(String name, Runnable work) {
-    Thread started = DaemonThreads.create(name, work, STACK_BYTES);
-    started.start();
-    return started;
-  }
-
-  /** Makes this worker run on shared threads instead of its own thread. */
-  void share(SharedThreads.Job job) {
-    shared = job;
   }
 
   /**
@@ -137,24 +126,20 @@ public final class WorkerThread implements AutoCloseable {
 
   /** Makes the task run as soon as possible. */
   public void signal() {
-    SharedThreads.Job job = shared;
+    signalWithin(0);
+  }
+
+  /** Makes the task run within this time. A worker with its own thread runs it at once. */
+  public void signalWithin(long nanos) {
+    Locks.checkNoneHeld("signal a worker");
+    Job job = shared;
     if (job != null) {
-      job.schedule(0);
+      job.schedule(nanos);
       return;
     }
     synchronized (this) {
       signalled = true;
       notifyAll();
-    }
-  }
-
-  /** Makes the task run within this time. A worker with its own thread runs it at once. */
-  public void signalWithin(long nanos) {
-    SharedThreads.Job job = shared;
-    if (job == null) {
-      signal();
-    } else {
-      job.schedule(nanos);
     }
   }
 
@@ -168,7 +153,7 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  long run(Task task, System.Logger log) throws InterruptedException {
+  private long run(Task task, System.Logger log) throws InterruptedException {
     try {
       return activity.disk == Activity.Disk.FORBIDDEN ? DiskAccess.forbidIn(task) : task.run();
       // For example, the JVM is out of memory or cannot create a thread.
@@ -221,18 +206,6 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Waits {@link #interruptibly} for an external program. Other workers that {@link SharedThreads
-   * share} the thread continue immediately on another thread.
-   */
-  public <T, E extends Exception> T awaitProgram(Call<T, E> call) throws E, InterruptedException {
-    SharedThreads.Job job = shared;
-    if (job != null) {
-      job.markSlow();
-    }
-    return interruptibly(call);
-  }
-
-  /**
    * Stops running the task and interrupts any interruptible call. Does not wait for the thread to
    * exit.
    */
@@ -243,7 +216,7 @@ public final class WorkerThread implements AutoCloseable {
     if (interruptible != null) {
       interruptible.interrupt();
     }
-    SharedThreads.Job job = shared;
+    Job job = shared;
     if (job != null) {
       job.cancel();
     }
@@ -264,7 +237,7 @@ public final class WorkerThread implements AutoCloseable {
 
   /** Returns whether the thread was started and has not ended. */
   public synchronized boolean isAlive() {
-    SharedThreads.Job job = shared;
+    Job job = shared;
     return job == null ? thread != null && thread.isAlive() : !job.hasEnded();
   }
 
@@ -274,7 +247,7 @@ public final class WorkerThread implements AutoCloseable {
     synchronized (this) {
       started = thread;
     }
-    SharedThreads.Job job = shared;
+    Job job = shared;
     if (job != null) {
       boolean unused = job.awaitEnd(timeout);
     } else if (started != null) {

@@ -101,9 +101,8 @@ public interface ConfigSource extends AutoCloseable {
     Key key = new Key(product, name);
     List<SourceEntry> found = new ArrayList<>();
     SourceListing unused =
-        list(
-            entries ->
-                entries.stream().filter(entry -> entry.key().equals(key)).forEach(found::add));
+        list(entries ->
+            entries.stream().filter(entry -> entry.key().equals(key)).forEach(found::add));
     return found.stream().findFirst();
   }
 

@@ -77,20 +77,19 @@ final class Functions extends AbstractExtension {
   /** Inserts a check of the limits into each loop iteration, even if the loop body is empty. */
   @Override
   public List<NodeVisitorFactory> getNodeVisitors() {
-    return List.of(
-        template ->
-            new AbstractNodeVisitor((PebbleTemplateImpl) template) {
-              @Override
-              public void visit(ForNode loop) {
-                loop.getBody().getChildren().add(0, new LimitCheck());
-                super.visit(loop);
-              }
+    return List.of(template ->
+        new AbstractNodeVisitor((PebbleTemplateImpl) template) {
+          @Override
+          public void visit(ForNode loop) {
+            loop.getBody().getChildren().add(0, new LimitCheck());
+            super.visit(loop);
+          }
 
-              @Override
-              public void visit(SetNode set) {
-                assigned.add(set.getName());
-              }
-            });
+          @Override
+          public void visit(SetNode set) {
+            assigned.add(set.getName());
+          }
+        });
   }
 
   private final class LimitCheck extends AbstractRenderableNode {
@@ -120,12 +119,11 @@ final class Functions extends AbstractExtension {
    */
   @Override
   public List<AttributeResolver> getAttributeResolver() {
-    return List.of(
-        (value, name, arguments, nodes, context, file, line) -> {
-          time.checkPeriodically();
-          Object found = value instanceof Map<?, ?> map && arguments == null ? map.get(name) : null;
-          return found == null ? null : new ResolvedAttribute(found);
-        });
+    return List.of((value, name, arguments, nodes, context, file, line) -> {
+      time.checkPeriodically();
+      Object found = value instanceof Map<?, ?> map && arguments == null ? map.get(name) : null;
+      return found == null ? null : new ResolvedAttribute(found);
+    });
   }
 
   @Override
@@ -234,9 +232,8 @@ final class Functions extends AbstractExtension {
     ((Iterable<?>) given.getOrDefault("instances", List.of()))
         .forEach(one -> all.add((ModelFields) one));
     all.sort(
-        Comparator.comparingDouble(
-            one ->
-                Objects.requireNonNullElse(model.distance(one.node()), Double.POSITIVE_INFINITY)));
+        Comparator.comparingDouble(one ->
+            Objects.requireNonNullElse(model.distance(one.node()), Double.POSITIVE_INFINITY)));
     return all;
   }
 
@@ -281,12 +278,10 @@ final class Functions extends AbstractExtension {
     String values = configRead.values().toString().toLowerCase(Locale.ROOT);
     String known = template.toString();
     return WORD.matcher(error)
-        .replaceAll(
-            word ->
-                values.contains(word.group().toLowerCase(Locale.ROOT))
-                        && !known.contains(word.group())
-                    ? "***"
-                    : Matcher.quoteReplacement(word.group()));
+        .replaceAll(word ->
+            values.contains(word.group().toLowerCase(Locale.ROOT)) && !known.contains(word.group())
+                ? "***"
+                : Matcher.quoteReplacement(word.group()));
   }
 
   /**

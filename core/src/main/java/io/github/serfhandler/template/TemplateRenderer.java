@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.PublishedConfig;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.file.Path;
@@ -89,6 +90,13 @@ public final class TemplateRenderer implements Renderer {
    */
   @Override
   public void render(Snapshot snapshot, Utf8Buffer out) {
+    config.readWhole(() -> {
+      out.clear();
+      renderOnce(snapshot, out);
+    });
+  }
+
+  private void renderOnce(Snapshot snapshot, Utf8Buffer out) {
     ParsedTemplate parsed;
     try (RenderTime time = new RenderTime(timeout)) {
       parsed = parse(snapshot, time);
@@ -111,6 +119,10 @@ public final class TemplateRenderer implements Renderer {
   @Override
   public List<String> inputWarnings() {
     return warnings.get();
+  }
+
+  public Input warningChanges() {
+    return warnings;
   }
 
   @Override

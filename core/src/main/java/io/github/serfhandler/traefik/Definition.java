@@ -125,11 +125,8 @@ final class Definition {
   Set<String> content(ObjectId id) {
     return tags.options(id).stream()
         .filter(tag -> !tag.option().startsWith("loadbalancer.server."))
-        .map(
-            tag ->
-                tag.key().split("\\.", 5)[4].toLowerCase(Locale.ROOT)
-                    + "="
-                    + tag.value(this::suffix))
+        .map(tag ->
+            tag.key().split("\\.", 5)[4].toLowerCase(Locale.ROOT) + "=" + tag.value(this::suffix))
         .collect(Collectors.toSet());
   }
 

@@ -55,9 +55,8 @@ public final class RoutePlan {
           distinct.computeIfAbsent(key.toString(), unused -> new Definition(variant, common));
       tags.options()
           .filter(isCheckPort)
-          .forEach(
-              tag ->
-                  one.checkPorts.computeIfAbsent(tag.id(), id -> new HashSet<>()).add(tag.value()));
+          .forEach(tag ->
+              one.checkPorts.computeIfAbsent(tag.id(), id -> new HashSet<>()).add(tag.value()));
       definitions.put(variant, one);
     }
     all = List.copyOf(distinct.values());
@@ -202,14 +201,13 @@ public final class RoutePlan {
   private void compareRoutes() {
     Set<List<?>> compared = new HashSet<>();
     shared(one -> one.routes.keySet())
-        .forEach(
-            (route, group) -> {
-              List<ObjectId> routers =
-                  group.stream().map(one -> requireNonNull(one.routes.get(route)).id()).toList();
-              if (compared.add(List.of(group, routers))) {
-                compareApplications(route, group);
-              }
-            });
+        .forEach((route, group) -> {
+          List<ObjectId> routers =
+              group.stream().map(one -> requireNonNull(one.routes.get(route)).id()).toList();
+          if (compared.add(List.of(group, routers))) {
+            compareApplications(route, group);
+          }
+        });
   }
 
   private void compareApplications(long route, List<Definition> group) {
@@ -317,11 +315,9 @@ public final class RoutePlan {
   /** Returns whether versions of a middleware admit different clients, as with two passwords. */
   private static boolean admitsDifferentClients(List<Definition> group) {
     return groups(group, one -> one.tags.ids(Kind.MIDDLEWARE)).entrySet().stream()
-        .anyMatch(
-            owners ->
-                hasVersions(owners.getKey(), owners.getValue())
-                    && !owners.getValue().stream()
-                        .allMatch(one -> one.isHarmless(owners.getKey())));
+        .anyMatch(owners ->
+            hasVersions(owners.getKey(), owners.getValue())
+                && !owners.getValue().stream().allMatch(one -> one.isHarmless(owners.getKey())));
   }
 
   private static boolean hasVersions(ObjectId id, List<Definition> group) {
@@ -360,12 +356,11 @@ public final class RoutePlan {
     Map<ObjectId, List<Definition>> owners = groups(all, one -> one.ids(Kind.MIDDLEWARE));
     owners.putAll(groups(all, one -> one.ids(Kind.SERVICE)));
     Set<ObjectId> kept = new HashSet<>();
-    owners.forEach(
-        (id, group) -> {
-          if (!group.stream().allMatch(owner -> owner.renamed.contains(id))) {
-            kept.add(id);
-          }
-        });
+    owners.forEach((id, group) -> {
+      if (!group.stream().allMatch(owner -> owner.renamed.contains(id))) {
+        kept.add(id);
+      }
+    });
     for (Definition one : all) {
       for (ObjectId id : one.tags.options().flatMap(tag -> tag.references().stream()).toList()) {
         List<Definition> group = owners.getOrDefault(id, List.of());

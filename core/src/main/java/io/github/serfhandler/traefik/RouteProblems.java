@@ -1,6 +1,5 @@
 package io.github.serfhandler.traefik;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceMetadata;
@@ -11,6 +10,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.traefik.Conflict.Fault;
 import java.util.HashMap;
@@ -23,17 +23,16 @@ import java.util.stream.Stream;
 
 /**
  * Reports the conflicts of this node's containers with other instances. Every node makes the same
- * {@link RoutePlan} from its own catalog, so no message is needed. Thread-safe.
+ * {@link RoutePlan} from its own catalog, so no message is needed. Only one thread may call {@link
+ * #get}.
  */
 public final class RouteProblems implements SnapshotListener, Supplier<List<Problem>> {
   private final boolean isJoined;
   private final Trigger snapshots = new Trigger();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
-  @GuardedBy("this")
   private List<?> examined = List.of();
 
-  @GuardedBy("this")
   private List<Problem> problems = List.of();
 
   private record Member(String node, String name, String service, Variant variant) {}
@@ -55,8 +54,7 @@ public final class RouteProblems implements SnapshotListener, Supplier<List<Prob
   }
 
   @Override
-  public synchronized List<Problem> get() {
-    snapshots.track();
+  public List<Problem> get() {
     Snapshot current = snapshot;
     List<Instance> instances =
         current.allZones().all().stream().filter(RouteProblems::isRelevant).toList();
@@ -76,6 +74,10 @@ public final class RouteProblems implements SnapshotListener, Supplier<List<Prob
     return problems;
   }
 
+  public Input problemChanges() {
+    return snapshots;
+  }
+
   private static boolean isRelevant(Instance instance) {
     ServiceMetadata labels = instance.source().metadata().labels();
     return labels.meta().containsKey(Variant.ORIGIN) || Variant.isEnabled(labels.tags());
@@ -93,13 +95,12 @@ public final class RouteProblems implements SnapshotListener, Supplier<List<Prob
     }
     return entries.stream()
         .filter(entry -> !SharedInstance.isExcluded(source, entry))
-        .map(
-            entry ->
-                new Member(
-                    instance.node(),
-                    Listing.nameOf(entry.id()),
-                    service,
-                    Variant.of(name, entry.id(), entries.size() > 1 ? entry.labels() : labels)));
+        .map(entry ->
+            new Member(
+                instance.node(),
+                Listing.nameOf(entry.id()),
+                service,
+                Variant.of(name, entry.id(), entries.size() > 1 ? entry.labels() : labels)));
   }
 
   private Stream<Problem> examine(List<Member> members, Snapshot current) {

@@ -53,7 +53,7 @@ record Rule(Set<Conjunction> alternatives, Set<Region> regions) {
           .sorted(
               Comparator.comparing((Literal one) -> !one.isExact())
                   .thenComparing(one -> !one.isPrefix() && !one.isSuffix())
-                  .thenComparing(one -> -one.text().length()))
+                  .thenComparingInt(one -> -one.text().length()))
           .limit(4)
           .toList();
     }
@@ -143,12 +143,11 @@ record Rule(Set<Conjunction> alternatives, Set<Region> regions) {
             Literal.ofTemplate(pattern, /* isComplete= */ true).stream())
         .filter(
             all -> !isHttp || all.stream().noneMatch(one -> NOT_IN_HOST.matcher(one.text()).find()))
-        .map(
-            all ->
-                all.stream()
-                    .map(Literal::forHost)
-                    .filter(one -> !isHttp || PART_OF_NAME.matcher(one.text()).matches())
-                    .toList())
+        .map(all ->
+            all.stream()
+                .map(Literal::forHost)
+                .filter(one -> !isHttp || PART_OF_NAME.matcher(one.text()).matches())
+                .toList())
         .map(host -> new Region(host, List.of()));
   }
 
@@ -173,7 +172,7 @@ record Rule(Set<Conjunction> alternatives, Set<Region> regions) {
     return rules.stream()
         .sorted(
             Comparator.comparing((Rule one) -> one.regions.size() > 1 && !one.namesHosts())
-                .thenComparing(one -> one.alternatives.size()))
+                .thenComparingInt(one -> one.alternatives.size()))
         .reduce(Rule::and)
         .orElseThrow();
   }

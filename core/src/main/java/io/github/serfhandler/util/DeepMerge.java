@@ -16,13 +16,12 @@ public final class DeepMerge {
   /** Returns a new map with the entries of {@code override} merged into those of {@code base}. */
   public static Map<Object, @Nullable Object> of(Map<?, ?> base, Map<?, ?> override) {
     Map<Object, @Nullable Object> all = new LinkedHashMap<>(base);
-    override.forEach(
-        (name, value) ->
-            all.put(
-                name,
-                all.get(name) instanceof Map<?, ?> old && value instanceof Map<?, ?> next
-                    ? of(old, next)
-                    : value));
+    override.forEach((name, value) ->
+        all.put(
+            name,
+            all.get(name) instanceof Map<?, ?> old && value instanceof Map<?, ?> next
+                ? of(old, next)
+                : value));
     return all;
   }
 }

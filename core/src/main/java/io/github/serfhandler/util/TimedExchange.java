@@ -28,6 +28,9 @@ public final class TimedExchange {
   /** Bounds the time for which a slow server can occupy the caller. */
   private static final int MAX_TIMEOUTS = 12;
 
+  /** Bounds the work for a fast server whose response does not end. */
+  private static final int MAX_RESPONSE_BYTES = 128 << 20;
+
   /** Adds TLS to a connected TCP socket. */
   @FunctionalInterface
   public interface Tls {
@@ -55,7 +58,10 @@ public final class TimedExchange {
     return run(server, null, request, timeout, response -> response.readNBytes(maxBytes));
   }
 
-  /** Passes the response to a reader. The exchange uses TLS unless {@code tls} is null. */
+  /**
+   * Passes at most 128 MiB of the response to a reader. The exchange uses TLS unless {@code tls} is
+   * null.
+   */
   public static <T> T run(
       SocketAddress server, @Nullable Tls tls, byte[] request, Duration timeout, Reader<T> reader)
       throws IOException, InterruptedException {
@@ -85,6 +91,7 @@ public final class TimedExchange {
     private final long end;
     private CompletableFuture<Void> timer;
     private int progress;
+    private long total;
 
     TimedInput(SocketChannel channel, Duration timeout) {
       super(InputStream.nullInputStream());
@@ -102,6 +109,10 @@ public final class TimedExchange {
     @Override
     public int read(byte[] buffer, int offset, int length) throws IOException {
       int count = in.read(buffer, offset, length);
+      total += count;
+      if (total > MAX_RESPONSE_BYTES) {
+        throw new IOException("the response exceeds " + (MAX_RESPONSE_BYTES >> 20) + " MiB");
+      }
       progress += count;
       if (progress >= PROGRESS_BYTES) {
         progress %= PROGRESS_BYTES;

@@ -41,12 +41,10 @@ class MassLossGuardPropertyTest {
   private static Set<Endpoint> endpoints(View view) {
     Set<Endpoint> endpoints = new HashSet<>();
     view.products()
-        .forEach(
-            (product, services) ->
-                services.forEach(
-                    (service, instances) ->
-                        instances.forEach(
-                            instance -> endpoints.add(new Endpoint(product, service, instance)))));
+        .forEach((product, services) ->
+            services.forEach((service, instances) ->
+                instances.forEach(
+                    instance -> endpoints.add(new Endpoint(product, service, instance)))));
     return endpoints;
   }
 
@@ -96,11 +94,10 @@ class MassLossGuardPropertyTest {
       // A node that returns without its tags is held a few seconds longer.
       Instant oldest = now.minus(HOLD).minus(MassLossGuard.RESTART_GRACE);
       assertThat(held)
-          .allSatisfy(
-              endpoint -> {
-                assertThat(missingSince).containsKey(endpoint);
-                assertThat(missingSince.getOrDefault(endpoint, Instant.MIN)).isAfter(oldest);
-              });
+          .allSatisfy(endpoint -> {
+            assertThat(missingSince).containsKey(endpoint);
+            assertThat(missingSince.getOrDefault(endpoint, Instant.MIN)).isAfter(oldest);
+          });
       assertThat(view.retained()).allMatch(one -> one.until().isAfter(time));
     }
   }
@@ -283,14 +280,9 @@ class MassLossGuardPropertyTest {
     Arbitrary<String> names = Arbitraries.of("a", "b", "c", "d", "e\t\\", "f ü");
     Arbitrary<Member> members =
         Combinators.combine(names, status, tags, down)
-            .as(
-                (name, state, svc, out) ->
-                    Fixtures.member(
-                        name,
-                        "10.0.0." + (int) name.charAt(0),
-                        state,
-                        "svc=" + svc,
-                        "down=" + out));
+            .as((name, state, svc, out) ->
+                Fixtures.member(
+                    name, "10.0.0." + (int) name.charAt(0), state, "svc=" + svc, "down=" + out));
     return members.list().uniqueElements(Member::name).ofMaxSize(6);
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster;
 
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
@@ -15,6 +16,11 @@ public final class ObservedTask<T> {
 
   public ObservedTask(Supplier<T> work) {
     reactions.add("observed", Duration.ZERO, () -> results.add(work.get()));
+    reactions.run();
+  }
+
+  public ObservedTask(Input input, Supplier<T> work) {
+    reactions.add("observed", Duration.ZERO, input, () -> results.add(work.get()));
     reactions.run();
   }
 
@@ -40,14 +46,13 @@ public final class ObservedTask<T> {
   /** Returns whether a worker's task neither polls nor has a deadline. */
   public static boolean sleeps(WorkerThread.Task step) {
     ObservedTask<Long> task =
-        new ObservedTask<>(
-            () -> {
-              try {
-                return step.run();
-              } catch (InterruptedException e) {
-                throw new AssertionError(e);
-              }
-            });
+        new ObservedTask<>(() -> {
+          try {
+            return step.run();
+          } catch (InterruptedException e) {
+            throw new AssertionError(e);
+          }
+        });
     return task.after(Duration.ofSeconds(29)) == WorkerThread.NEVER && task.runs() == 1;
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.testing.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

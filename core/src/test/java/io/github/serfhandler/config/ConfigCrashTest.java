@@ -35,11 +35,6 @@ class ConfigCrashTest {
       left = steps;
     }
 
-    @Override
-    int threads() {
-      return 1; // Sequential, so that each step can be the last.
-    }
-
     private void step() {
       if (left-- == 0) {
         throw new Crash();
@@ -96,8 +91,8 @@ class ConfigCrashTest {
       Path file = confDir.resolve("product1/security.json");
       List<String> notices = new ArrayList<>();
       Optional<String> old = text(file);
-      ConfigStore store =
-          new ConfigStore(
+      LocalStore store =
+          new LocalStore(
               new Limited(confDir, steps),
               Duration.ofSeconds(5),
               1000,
@@ -110,7 +105,7 @@ class ConfigCrashTest {
       } catch (Crash e) {
         crashed = true;
       }
-      ConfigStore next = store(confDir, notices::add);
+      LocalStore next = store(confDir, notices::add);
       List<Entry> began = next.history(Updates.SECURITY);
       Object unused = next.states("product1");
       List<Entry> found = next.history(Updates.SECURITY);

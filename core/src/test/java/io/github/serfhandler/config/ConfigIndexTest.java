@@ -62,9 +62,9 @@ class ConfigIndexTest {
   @ParameterizedTest
   @ValueSource(longs = {1, -1})
   void reportsChangesSinceThePreviousRefresh(long days) throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     ConfigIndex index =
-        new ConfigIndex(store, Clock.offset(Clock.systemUTC(), Duration.ofDays(days)));
+        new ConfigIndex(store.facade(), Clock.offset(Clock.systemUTC(), Duration.ofDays(days)));
     assertThat(text(index.refresh(PRODUCTS))).isEmpty();
     String signature = "A".repeat(SignatureFormat.LENGTH);
     store.apply(update(1, "a").withSignature(signature), "test");
@@ -109,13 +109,13 @@ class ConfigIndexTest {
   @Test
   @Tag("slow")
   void noticesWhatIsEditedInPlaceAmongManyFiles() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(update(1, "a"), "test");
     for (int i = 0; i < 2100; i++) {
       Files.writeString(folder.resolve("product1/" + i + ".json"), "{}");
     }
     Clock later = Clock.offset(Clock.systemUTC(), Duration.ofDays(1));
-    ConfigIndex index = new ConfigIndex(store, later);
+    ConfigIndex index = new ConfigIndex(store.facade(), later);
     assertThat(index.refresh(PRODUCTS).changes()).hasSize(2101);
     Files.writeString(file(), "hand");
     // Each refresh scans half of the keys.
@@ -125,8 +125,8 @@ class ConfigIndexTest {
 
   @Test
   void rewritesMissingFiles() throws Exception {
-    ConfigStore store = store(folder, notice -> assertThat(notice).contains("was missing"));
-    ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
+    LocalStore store = store(folder, notice -> assertThat(notice).contains("was missing"));
+    ConfigIndex index = new ConfigIndex(store.facade(), Clock.systemUTC());
     store.apply(update(1, "a"), "test");
     index.refresh(PRODUCTS);
     Files.delete(file());
@@ -140,9 +140,9 @@ class ConfigIndexTest {
    */
   @Test
   void notifiesAllComponentsThatShareItOfEachChange() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(update("product1", "early", 1, "x"), "test");
-    ConfigIndex reader = new ConfigIndex(store, Clock.systemUTC());
+    ConfigIndex reader = new ConfigIndex(store.facade(), Clock.systemUTC());
     ConfigIndex follower = reader.share();
     AtomicInteger signals = new AtomicInteger();
     follower.follow(signals::incrementAndGet);
@@ -176,9 +176,9 @@ class ConfigIndexTest {
    */
   @Test
   void reportsAnEditThatWasUndoneBeforeAComponentSawIt() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(update(1, "a"), "test");
-    ConfigIndex reader = new ConfigIndex(store, Clock.systemUTC());
+    ConfigIndex reader = new ConfigIndex(store.facade(), Clock.systemUTC());
     ConfigIndex other = reader.share();
     assertThat(reader.refresh(PRODUCTS).changes()).hasSize(1);
     assertThat(other.refresh(PRODUCTS).changes()).hasSize(1);
@@ -200,7 +200,7 @@ class ConfigIndexTest {
   void reportsOneChangeWhenAnUpdateReplacesAnEditedFile() throws Exception {
     store(folder).apply(update(1, "a"), "test");
     Files.writeString(file(), "hand");
-    ConfigIndex index = new ConfigIndex(store(folder), Clock.systemUTC());
+    ConfigIndex index = new ConfigIndex(store(folder).facade(), Clock.systemUTC());
     index.refresh(PRODUCTS);
     FutureTask<Refreshed> refresh = new FutureTask<>(() -> index.refresh(PRODUCTS));
     Thread reader = new Thread(refresh);
@@ -214,14 +214,14 @@ class ConfigIndexTest {
             super.writeRecord(key, record);
           }
         };
-    new ConfigStore(files, ConfigLock.TIMEOUT, KeyLimit.MAX, Updates.CLOCK, 1, notice -> {})
+    new LocalStore(files, ConfigLock.TIMEOUT, KeyLimit.MAX, Updates.CLOCK, 1, notice -> {})
         .apply(update(2, "b"), "test");
     assertThat(text(refresh.get())).isEqualTo("product1/security version 1 BROKEN -> version 2");
   }
 
   @Test
   void continuesWithOtherProductsIfOneFails() throws Exception {
-    ConfigIndex index = new ConfigIndex(store(folder), Clock.systemUTC());
+    ConfigIndex index = new ConfigIndex(store(folder).facade(), Clock.systemUTC());
     Path outside = Files.createDirectory(folder.resolve("outside"));
     Files.createSymbolicLink(folder.resolve("product1"), outside);
     store(folder).apply(update("product2", "k", 1, "x"), "test");
@@ -239,10 +239,10 @@ class ConfigIndexTest {
       store(folder).apply(update("product" + i % 2, "key" + i, 1, "a"), "test");
     }
     List<String> notices = new ArrayList<>();
-    ConfigStore few =
-        new ConfigStore(
+    LocalStore few =
+        new LocalStore(
             Updates.configFiles(folder), ConfigLock.TIMEOUT, 5, Updates.CLOCK, 1, notices::add);
-    ConfigIndex index = new ConfigIndex(few, Clock.systemUTC());
+    ConfigIndex index = new ConfigIndex(few.facade(), Clock.systemUTC());
     assertThat(index.refresh(List.of("product0", "product1")).changes()).hasSize(6);
     assertThat(notices).singleElement().asString().startsWith("this node stores 6 keys and will");
     assertThat(few.apply(update("product0", "key0", 2, "b"), "test").changed()).isTrue();
@@ -250,7 +250,7 @@ class ConfigIndexTest {
 
   @Test
   void findsWritesOfOtherProcessesAndEditsByTheirEvents() throws Exception {
-    try (ConfigIndex index = new ConfigIndex(store(folder), Clock.systemUTC())) {
+    try (ConfigIndex index = new ConfigIndex(store(folder).facade(), Clock.systemUTC())) {
       index.follow(() -> {});
       index.refresh(PRODUCTS);
       for (int number = 1; number <= 2; number++) {
@@ -284,9 +284,9 @@ class ConfigIndexTest {
             return super.names(product);
           }
         };
-    ConfigStore store =
-        new ConfigStore(files, ConfigLock.TIMEOUT, 5000, Updates.CLOCK, 1, notice -> {});
-    try (ConfigIndex index = new ConfigIndex(store, Clock.systemUTC())) {
+    LocalStore store =
+        new LocalStore(files, ConfigLock.TIMEOUT, 5000, Updates.CLOCK, 1, notice -> {});
+    try (ConfigIndex index = new ConfigIndex(store.facade(), Clock.systemUTC())) {
       index.follow(() -> {});
       index.refresh(PRODUCTS);
       store(folder).apply(update(2, "b"), "test");

@@ -40,7 +40,7 @@ final class ConfigProbe {
   /** {@code hold DIR}: holds the lock until standard input ends. */
   @SuppressWarnings("SystemOut")
   private static void hold(Path confDir) throws IOException, InterruptedException {
-    ConfigLock lock = new ConfigLock(confDir, ConfigLock.TIMEOUT);
+    ConfigLock lock = new ConfigLock(confDir, Updates.files(), ConfigLock.TIMEOUT);
     lock.acquire();
     System.out.println("started");
     int end = System.in.read();
@@ -56,7 +56,7 @@ final class ConfigProbe {
   private static void apply(Path confDir, int first, int last)
       throws IOException, InterruptedException {
     Path file = confDir.resolve("product1/security.json");
-    ConfigStore store = patient(confDir);
+    LocalStore store = patient(confDir);
     int changes = 0;
     for (int version = first; version <= last; version += 2) {
       changes += store.apply(update(version, "u" + version), "test").changed() ? 1 : 0;
@@ -75,8 +75,7 @@ final class ConfigProbe {
    */
   @SuppressWarnings("SystemOut")
   private static void loop(Path confDir, String key) throws InterruptedException {
-    ConfigStore store =
-        new ConfigStore(confDir, Updates.files(), Clock.systemUTC(), 3, notice -> {});
+    LocalStore store = new LocalStore(confDir, Updates.files(), Clock.systemUTC(), 3, notice -> {});
     long version = 0;
     for (String known : KEYS) {
       List<Entry> found = store.history(new Key("product1", known));
@@ -105,7 +104,7 @@ final class ConfigProbe {
 
   /** {@code mix DIR FIRST END}: applies every second version of all keys, alone and in batches. */
   private static void mix(Path confDir, int first, int end) throws InterruptedException {
-    ConfigStore store = patient(confDir);
+    LocalStore store = patient(confDir);
     for (int version = first; version < end; version += 2) {
       List<Update> batch = new ArrayList<>();
       for (String key : KEYS) {

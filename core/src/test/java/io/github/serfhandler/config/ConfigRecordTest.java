@@ -52,7 +52,7 @@ class ConfigRecordTest {
     return own("security.record");
   }
 
-  private ConfigStore listening() {
+  private LocalStore listening() {
     return store(folder, notices::add);
   }
 
@@ -113,8 +113,8 @@ class ConfigRecordTest {
 
   @Test
   void setsTheModeOfNewFilesAndKeepsThatOfOthers() throws Exception {
-    ConfigStore store =
-        new ConfigStore(
+    LocalStore store =
+        new LocalStore(
             folder, Updates.files(), Clock.systemUTC(), 1, OptionalInt.of(0640), notices::add);
     store.apply(update(1, "a"), "test");
     assertThat(mode(file())).isEqualTo("rw-r-----");
@@ -126,7 +126,7 @@ class ConfigRecordTest {
   /** With a different mode or owner, the application could not read the recreated file. */
   @Test
   void aFileThatReturnsHasTheModeAndOwnerAsBefore() throws Exception {
-    ConfigStore store = store(folder, notices::add);
+    LocalStore store = store(folder, notices::add);
     store.apply(update(1, "a"), "test");
     Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r-----"));
     if (Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
@@ -147,8 +147,8 @@ class ConfigRecordTest {
     assertThat(store.state(SECURITY).drift()).isEmpty();
     assertThat(FileStore.access(file())).isEqualTo(access);
 
-    ConfigStore withMode =
-        new ConfigStore(
+    LocalStore withMode =
+        new LocalStore(
             folder, Updates.files(), Clock.systemUTC(), 1, OptionalInt.of(0600), notices::add);
     withMode.apply(deletion(7), "test");
     withMode.apply(update(8, "c"), "test");
@@ -161,7 +161,7 @@ class ConfigRecordTest {
    */
   @Test
   void givesANewFileTheModeOfMostOthers() throws Exception {
-    ConfigStore store = store(folder, notices::add);
+    LocalStore store = store(folder, notices::add);
     for (String key : List.of("a", "b", "c")) {
       store.apply(update("product1", key, 1, "x"), "test");
       assertThat(mode(folder.resolve("product1/" + key + ".json"))).isEqualTo("rw-------");
@@ -478,7 +478,7 @@ class ConfigRecordTest {
 
   @Test
   void rejectsAKeyOverTheLimit() throws Exception {
-    ConfigStore small = store(Updates.configFiles(folder), Duration.ofSeconds(5), 2);
+    LocalStore small = store(Updates.configFiles(folder), Duration.ofSeconds(5), 2);
     small.apply(update("product1", "a", 1, "x"), "test");
     small.apply(update("product2", "b", 1, "x"), "test");
     assertThatThrownBy(() -> small.apply(update("product1", "c", 1, "x"), "test"))
@@ -528,7 +528,7 @@ class ConfigRecordTest {
   void readsALongHeadAndKeepsNoOtherFiles() throws Exception {
     String origin = "\u2028".repeat(200);
     for (int version = 0; version < 120; version++) {
-      ConfigStore store = store(folder, ConfigStore.MAX_HISTORY, notices::add);
+      LocalStore store = store(folder, ConfigStore.MAX_HISTORY, notices::add);
       store.apply(
           update(version, "a" + version).withSignature("A".repeat(SignatureFormat.LENGTH)), origin);
     }

@@ -134,7 +134,7 @@ class ConfigRendererTest {
   void keepsTheOrderInWhichSomebodyPublished(ConfigRenderer.Format format, String expected)
       throws InterruptedException {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 1, notice -> {});
+    LocalStore store = new LocalStore(folder, files, Clock.systemUTC(), 1, notice -> {});
     JsonObject content = JsonValue.parse("{\"z\": 1, \"b\": {\"x\": 2, \"a\": 3}}").asObject();
     store.apply(Update.of(new Key("shop", "db"), 1, content), "test");
     assertThat(text(renderer(format))).isEqualTo(expected);
@@ -177,7 +177,7 @@ class ConfigRendererTest {
   @Test
   void removesItsFileWithTheKey() throws Exception {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 10, notice -> {});
+    LocalStore store = new LocalStore(folder, files, Clock.systemUTC(), 10, notice -> {});
     Path copy = folder.resolve("copies/db.env");
     FileSpec spec = FileSpec.of(copy, renderer(ConfigRenderer.Format.ENV)).build();
     ManagedFile file = new ManagedFile(spec, files, files.originals(folder.resolve("own")));
@@ -227,7 +227,7 @@ class ConfigRendererTest {
   void emptiesItsFileWithTheKeyIfTheFileMustKeepItsInode() throws Exception {
     List<String> notices = new ArrayList<>();
     FileStore files = new FileStore(Clock.systemUTC(), notices::add);
-    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 10, notice -> {});
+    LocalStore store = new LocalStore(folder, files, Clock.systemUTC(), 10, notice -> {});
     Path copy = folder.resolve("db.env");
     FileSpec spec = FileSpec.of(copy, renderer(ConfigRenderer.Format.ENV)).inPlace().build();
     ManagedFile file = new ManagedFile(spec, files, files.originals(folder.resolve("own")));

@@ -115,7 +115,7 @@ class ConfigStoreCrashIT {
    * no version seen earlier is lost.
    */
   private void recover(String own, List<String> notices) throws Exception {
-    ConfigStore store = Updates.store(folder, notices::add);
+    LocalStore store = Updates.store(folder, notices::add);
     SortedMap<String, KeyState> states = store.states("product1");
     for (String key : List.of("a", "b", "c", own)) {
       List<Entry> found = store.history(new Key("product1", key));

@@ -37,7 +37,7 @@ class ConfigStorePropertyTest {
       for (Path node : List.of(root.resolve("a"), root.resolve("b"))) {
         List<String> notices = new ArrayList<>();
         // Simulates a short-lived process and the daemon, which share one directory.
-        ConfigStore[] stores = {store(node, notices), store(node, notices)};
+        LocalStore[] stores = {store(node, notices), store(node, notices)};
         List<Update> pending = new ArrayList<>(updates);
         for (int i = random.nextInt(4); i > 0; i--) {
           pending.add(updates.get(random.nextInt(updates.size())));
@@ -68,7 +68,7 @@ class ConfigStorePropertyTest {
     }
   }
 
-  private static void assertHolds(Path node, ConfigStore store, Key key, List<Update> updates)
+  private static void assertHolds(Path node, LocalStore store, Key key, List<Update> updates)
       throws InterruptedException {
     Update newest =
         updates.stream()
@@ -117,7 +117,7 @@ class ConfigStorePropertyTest {
     }
   }
 
-  private static ConfigStore store(Path node, List<String> notices) {
+  private static LocalStore store(Path node, List<String> notices) {
     return Updates.store(node, notices::add);
   }
 
@@ -127,11 +127,10 @@ class ConfigStorePropertyTest {
             Arbitraries.of("a", "b"),
             Arbitraries.longs().between(0, 3),
             Arbitraries.of("x", "y", "z", ""))
-        .as(
-            (key, version, user) ->
-                user.isEmpty()
-                    ? Update.ofDeletion(new Key("product1", key), version)
-                    : Updates.update("product1", key, version, user))
+        .as((key, version, user) ->
+            user.isEmpty()
+                ? Update.ofDeletion(new Key("product1", key), version)
+                : Updates.update("product1", key, version, user))
         .list()
         .ofMinSize(1)
         .ofMaxSize(8);

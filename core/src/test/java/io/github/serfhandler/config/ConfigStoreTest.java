@@ -67,7 +67,7 @@ class ConfigStoreTest {
 
   @Test
   void appliesNewerAndIgnoresOlderVersions() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     assertThat(store.apply(update(2, "b"), "test").result()).isEqualTo(Result.APPLIED);
     FileTime old = FileTime.fromMillis(1_000_000);
     Files.setLastModifiedTime(file(), old);
@@ -91,7 +91,7 @@ class ConfigStoreTest {
 
   @Test
   void anotherOrderIsAnotherContent() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     Update first = routes(1, "/login", "/api/*", "/*");
     store.apply(first, "test");
     assertThat(file())
@@ -141,7 +141,7 @@ class ConfigStoreTest {
 
   @Test
   void aFileThatWasReorderedByHandIsEdited() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(routes(1, "c", "a", "b"), "test");
     Files.write(file(), routes(1, "b", "a", "c").fileBytes());
     assertThat(store.state(Updates.SECURITY).drift()).contains(ConfigStore.Drift.EDITED);
@@ -154,7 +154,7 @@ class ConfigStoreTest {
 
   @Test
   void separatesProductsAndKeys() throws InterruptedException {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(update("product1", "a", 5, "1a"), "test");
     store.apply(update("product1", "A", 1, "1A"), "test");
     store.apply(update("product2", "a", 2, "2a"), "test");
@@ -170,7 +170,7 @@ class ConfigStoreTest {
     boolean firstIsLarger = update(1, "x").version().isNewerThan(update(1, "y").version());
     Update larger = update(1, firstIsLarger ? "x" : "y");
     Update smaller = update(1, firstIsLarger ? "y" : "x");
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(smaller, "test");
     UpdateResult won = store.apply(larger, "test");
     assertThat(won.result()).isEqualTo(Result.APPLIED);
@@ -205,14 +205,13 @@ class ConfigStoreTest {
     UpdateResult applied = store(folder).apply(update(0, "a"), "test");
     assertThat(applied.result()).isEqualTo(Result.APPLIED);
     assertThat(applied.notice())
-        .hasValueSatisfying(
-            message ->
-                assertThat(message)
-                    .startsWith("product1/security.json was not valid configuration (" + reason)
-                    .endsWith(
-                        "); replaced by version 0, the old file is kept as"
-                            + " product1/security.json.before-serf-handler")
-                    .doesNotContain("\n", "hunter2"));
+        .hasValueSatisfying(message ->
+            assertThat(message)
+                .startsWith("product1/security.json was not valid configuration (" + reason)
+                .endsWith(
+                    "); replaced by version 0, the old file is kept as"
+                        + " product1/security.json.before-serf-handler")
+                .doesNotContain("\n", "hunter2"));
     assertHolds(update(0, "a"));
     assertThat(file().resolveSibling("security.json.before-serf-handler")).hasContent(text);
   }
@@ -239,7 +238,7 @@ class ConfigStoreTest {
 
   @Test
   void keepsTheModeOfAFile() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     store.apply(update(1, "a"), "test");
     Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-------"));
     store.apply(update(2, "a"), "test");
@@ -339,19 +338,18 @@ class ConfigStoreTest {
 
   @Test
   void timesOutIfAnotherThreadHoldsTheLock() throws Exception {
-    ConfigLock lock = new ConfigLock(folder, ConfigLock.TIMEOUT);
+    ConfigLock lock = new ConfigLock(folder, Updates.files(), ConfigLock.TIMEOUT);
     lock.acquire();
     AtomicReference<Throwable> failure = new AtomicReference<>();
     try {
       Thread other =
-          new Thread(
-              () -> {
-                try {
-                  impatient(folder).apply(update(1, "a"), "test");
-                } catch (StoreException | InterruptedException e) {
-                  failure.set(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              impatient(folder).apply(update(1, "a"), "test");
+            } catch (StoreException | InterruptedException e) {
+              failure.set(e);
+            }
+          });
       other.start();
       other.join();
     } finally {
@@ -379,26 +377,24 @@ class ConfigStoreTest {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       for (int t = 0; t < 4; t++) {
-        ConfigStore store = store(folder);
+        LocalStore store = store(folder);
         List<Integer> versions = new ArrayList<>();
         for (int v = 0; v < 60; v++) {
           versions.add(v);
         }
         Collections.shuffle(versions, new Random(t));
         done.add(
-            threads.submit(
-                () -> {
-                  int changes = 0;
-                  long seen = -1;
-                  for (int version : versions) {
-                    changes +=
-                        store.apply(update(version, "u" + version), "test").changed() ? 1 : 0;
-                    long now = stored().version().number();
-                    assertThat(now).isGreaterThanOrEqualTo(Math.max(seen, version));
-                    seen = now;
-                  }
-                  return changes;
-                }));
+            threads.submit(() -> {
+              int changes = 0;
+              long seen = -1;
+              for (int version : versions) {
+                changes += store.apply(update(version, "u" + version), "test").changed() ? 1 : 0;
+                long now = stored().version().number();
+                assertThat(now).isGreaterThanOrEqualTo(Math.max(seen, version));
+                seen = now;
+              }
+              return changes;
+            }));
       }
       int changes = 0;
       for (Future<Integer> one : done) {
@@ -419,7 +415,7 @@ class ConfigStoreTest {
   /** Without trusted keys, any cluster member can use up the highest version numbers of a key. */
   @Test
   void forgetsOnlyUnsignedVersionsThatLeaveNoRoom() throws Exception {
-    ConfigStore store = store(folder);
+    LocalStore store = store(folder);
     SigningKey signer = SigningKey.parse(SigningKey.generate("admin").text());
     Update blocked = update("shop", "blocked", Version.MAX_NUMBER, "a");
     Update signed = signer.sign(update("shop", "signed", Version.MAX_NUMBER, "a"));

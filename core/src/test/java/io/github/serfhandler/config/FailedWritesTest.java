@@ -18,8 +18,8 @@ class FailedWritesTest {
   private final FailingDirectories disk = new FailingDirectories();
   @TempDir Path folder;
 
-  private ConfigStore open() {
-    return new ConfigStore(folder, disk.store, Clock.systemUTC(), /* history= */ 0, notice -> {});
+  private LocalStore open() {
+    return new LocalStore(folder, disk.store, Clock.systemUTC(), /* history= */ 0, notice -> {});
   }
 
   private static Update version(int number) {
@@ -28,7 +28,7 @@ class FailedWritesTest {
 
   @Test
   void failsIfTheDirectoryOfTheHistoryFileCannotBeSynced() throws InterruptedException {
-    ConfigStore store = open();
+    LocalStore store = open();
     var unused = store.apply(version(1), "api");
     disk.error = "Input/output error";
     assertThatThrownBy(() -> store.apply(version(2), "api")).isInstanceOf(StoreException.class);

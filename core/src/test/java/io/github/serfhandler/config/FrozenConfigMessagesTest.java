@@ -129,10 +129,9 @@ class FrozenConfigMessagesTest {
     NodeMetadata node = NodeMetadata.of(own.key(), own.content().orElseThrow()).orElseThrow();
     assertThat(node.instances().values())
         .singleElement()
-        .satisfies(
-            one ->
-                assertThat(one.labels().tags())
-                    .containsExactly(node.node().equals("m1") ? "primary" : "replica"));
+        .satisfies(one ->
+            assertThat(one.labels().tags())
+                .containsExactly(node.node().equals("m1") ? "primary" : "replica"));
     assertThat(own.content()).contains(node.content());
   }
 
@@ -151,12 +150,12 @@ class FrozenConfigMessagesTest {
   @Test
   void respondsToAnUpdateWithTheSameSentences() {
     Clock clock = Clock.systemUTC();
-    ConfigStore store =
-        new ConfigStore(temp, new FileStore(clock, notice -> {}), clock, 1, notice -> {});
+    LocalStore store =
+        new LocalStore(temp, new FileStore(clock, notice -> {}), clock, 1, notice -> {});
     ShopNode node =
         new ShopNode(
             temp,
-            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
+            new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
             (level, text) -> {});
     List<String> responses = new ArrayList<>();
     Payload tie = release.find("config_updated", "query", "tie").payload();

@@ -63,11 +63,11 @@ class OtherVersionsTest {
     Files.createDirectories(file.getParent());
   }
 
-  private ConfigStore store() {
+  private LocalStore store() {
     return Updates.store(folder, notices::add);
   }
 
-  private static List<Long> numbers(ConfigStore store) throws InterruptedException {
+  private static List<Long> numbers(LocalStore store) throws InterruptedException {
     return store.history(KEY).stream().map(entry -> entry.version().number()).toList();
   }
 
@@ -88,7 +88,7 @@ class OtherVersionsTest {
     Files.writeString(broken, RECORD);
     Files.write(file, version(2, "b").fileBytes());
     Files.writeString(broken.resolveSibling("gone.record.broken"), DELETED);
-    ConfigStore store = store();
+    LocalStore store = store();
     assertThat(store.states("shop")).containsOnlyKeys("db", "gone");
     assertThat(numbers(store)).containsExactly(2L, 1L);
     assertThat(store.newest(new Key("shop", "gone"))).contains(Version.ofDeletion(2));
@@ -151,7 +151,7 @@ class OtherVersionsTest {
       Files.writeString(record.resolveSibling(key + ".record"), newer);
       Files.write(file.resolveSibling(key + ".json"), published);
     }
-    ConfigStore store = store();
+    LocalStore store = store();
     assertThat(store.states("shop").values())
         .hasSize(2)
         .allSatisfy(state -> assertThat(state.drift()).contains(Drift.UNREADABLE));
@@ -174,10 +174,11 @@ class OtherVersionsTest {
     SigningKey.Pair pair = SigningKey.generate("ops");
     SigningKey first = SigningKey.parse(pair.text()).withoutCluster();
     List<PublicKey> keys = List.of(pair.publicKey());
-    Replica unnamed = replica(Trust.of(keys, ClusterIdentity.remembered(folder, Updates.files())));
+    LocalReplica unnamed =
+        replica(Trust.of(keys, ClusterIdentity.remembered(folder, Updates.files())));
     assertThat(unnamed.apply(first.sign(version(4, "a")), "event").changed()).isTrue();
 
-    Replica named = replica(Trust.of(keys, ClusterIdentity.of("production")));
+    LocalReplica named = replica(Trust.of(keys, ClusterIdentity.of("production")));
     assertThat(store().states("shop").get("db").drift()).isEmpty();
     assertThat(named.newest(KEY).orElseThrow().signature()).isPresent();
     for (Update replayed : List.of(version(5, "staging"), update("shop", "new", 1, "staging"))) {
@@ -193,7 +194,7 @@ class OtherVersionsTest {
     assertThat(unnamed.isAccepted(KEY)).isTrue();
   }
 
-  private Replica replica(Trust trust) {
-    return new Replica(store(), trust, UpdateValidator.ACCEPT_ALL);
+  private LocalReplica replica(Trust trust) {
+    return new LocalReplica(store(), trust, UpdateValidator.ACCEPT_ALL);
   }
 }

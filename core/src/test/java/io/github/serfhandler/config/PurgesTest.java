@@ -47,12 +47,12 @@ class PurgesTest {
     private static final long serialVersionUID = 1;
   }
 
-  private Replica start(int history) {
+  private LocalReplica start(int history) {
     return start(history, Integer.MAX_VALUE);
   }
 
   /** Starts a process that crashes after a number of steps. */
-  private Replica start(int history, int steps) {
+  private LocalReplica start(int history, int steps) {
     ConfigFiles files =
         new ConfigFiles(conf, Updates.files(), OptionalInt.empty()) {
           private int left = steps;
@@ -82,26 +82,26 @@ class PurgesTest {
           }
         };
     return replica(
-        new ConfigStore(files, ConfigLock.TIMEOUT, 1000, Updates.CLOCK, history, notice -> {}));
+        new LocalStore(files, ConfigLock.TIMEOUT, 1000, Updates.CLOCK, history, notice -> {}));
   }
 
-  private static Replica replica(ConfigStore store) {
-    return new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+  private static LocalReplica replica(LocalStore store) {
+    return new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
   }
 
-  private static void apply(Replica node, Update... updates) throws InterruptedException {
+  private static void apply(LocalReplica node, Update... updates) throws InterruptedException {
     for (Update update : updates) {
-      var unused = node.applyAll(List.of(update), "test");
+      var unused = node.facade().applyAll(List.of(update), "test");
     }
   }
 
-  private static String purge(Replica node, Update marker, boolean isSubscribed)
+  private static String purge(LocalReplica node, Update marker, boolean isSubscribed)
       throws InterruptedException {
     return node.purges().apply(marker, "test", isSubscribed, Duration.ZERO);
   }
 
-  private static void stage(Replica node, Update update) throws InterruptedException {
-    node.stage(update, new StagedVersion(update.version(), 1, "a", "a"));
+  private static void stage(LocalReplica node, Update update) throws InterruptedException {
+    node.facade().stage(update, new StagedVersion(update.version(), 1, "a", "a"));
   }
 
   private void write(String name, String text) throws IOException {
@@ -126,7 +126,7 @@ class PurgesTest {
   }
 
   private void scatter(SplittableRandom random) throws Exception {
-    Replica node = start(10);
+    LocalReplica node = start(10);
     apply(
         node,
         update("product1", "security.record", 1, "neighbour"),
@@ -146,7 +146,7 @@ class PurgesTest {
       node.store().offer(Update.of(new Key("product1", ConfigStore.CHANGE_SET), 3, set));
       stage(node, update(3, SECRET));
       if (random.nextBoolean()) {
-        node.giveBack(SECURITY, "");
+        node.facade().giveBack(SECURITY, "");
       }
     }
     for (String name :
@@ -201,7 +201,7 @@ class PurgesTest {
 
   @Test
   void keepsLaterVersionsAndTheirCopies() throws Exception {
-    Replica node = start(10);
+    LocalReplica node = start(10);
     apply(node, update(6, "sixth"));
     write(FILE, "{\"_version\": 6, \"user\": \"by hand\"}");
     apply(node, update(7, "seventh"));
@@ -219,7 +219,7 @@ class PurgesTest {
 
   @Test
   void doesNotConfirmWhileAValueWinsAgainstTheDeletion() throws Exception {
-    Replica node = start(10);
+    LocalReplica node = start(10);
     apply(node, update(5, SECRET), deletion(5));
     assertThat(purge(node, MARKER, true)).contains("version 5");
     apply(node, update(6, "later"));
@@ -228,7 +228,7 @@ class PurgesTest {
 
   @Test
   void neitherStagesNorOffersAPurgedVersion() throws Exception {
-    Replica node = start(10);
+    LocalReplica node = start(10);
     apply(node, MARKER);
     assertThatThrownBy(() -> stage(node, update(3, SECRET))).isInstanceOf(RejectedException.class);
     assertThatThrownBy(() -> node.store().offer(update(3, SECRET)))
@@ -239,8 +239,8 @@ class PurgesTest {
   void needsASignatureOfItsOwn() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
     SigningKey key = SigningKey.parse(pair.text());
-    Replica node =
-        new Replica(
+    LocalReplica node =
+        new LocalReplica(
             Updates.store(conf), Trust.of(List.of(pair.publicKey())), UpdateValidator.ACCEPT_ALL);
     apply(node, key.sign(update(1, SECRET)), key.sign(deletion(5)));
     write(OWN + "security.edited", SECRET);
@@ -261,9 +261,9 @@ class PurgesTest {
 
   @Test
   void worksAtTheKeyLimitAndSurvivesArchiving() throws Exception {
-    Replica node =
+    LocalReplica node =
         replica(
-            new ConfigStore(
+            new LocalStore(
                 Updates.configFiles(conf), ConfigLock.TIMEOUT, 1, Updates.CLOCK, 10, notice -> {}));
     apply(node, update(1, SECRET), MARKER, deletion(5));
     assertThat(grep(SECRET)).isEmpty();
@@ -280,7 +280,7 @@ class PurgesTest {
 
   @Test
   void reportsAFailureUntilARetrySucceeds() throws Exception {
-    Replica node = start(10);
+    LocalReplica node = start(10);
     apply(node, update(1, SECRET), deletion(5));
     Path obstacle = Files.createDirectories(conf.resolve(OWN + "security.edited/obstacle"));
     assertThatThrownBy(() -> purge(node, MARKER, true)).isInstanceOf(StoreException.class);
@@ -316,7 +316,7 @@ class PurgesTest {
     stage(start(0), update(3, "staged"));
     start(0).purges().sweep(/* trims= */ true);
     assertThat(conf.resolve(FILE)).content().contains("staged");
-    start(0).giveBack(SECURITY, "");
+    start(0).facade().giveBack(SECURITY, "");
     assertThat(conf.resolve(FILE)).content().contains("published");
   }
 }

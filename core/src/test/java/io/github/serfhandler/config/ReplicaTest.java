@@ -23,11 +23,11 @@ public class ReplicaTest implements Replica.Listener {
   @TempDir Path confDir;
   private final List<String> changes = new ArrayList<>();
 
-  private Replica replica(Trust trust, UpdateValidator gate) {
+  private LocalReplica replica(Trust trust, UpdateValidator gate) {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    Replica replica =
-        new Replica(
-            new ConfigStore(confDir, files, Clock.systemUTC(), 3, notice -> {}), trust, gate);
+    LocalReplica replica =
+        new LocalReplica(
+            new LocalStore(confDir, files, Clock.systemUTC(), 3, notice -> {}), trust, gate);
     replica.addListener(this);
     return replica;
   }
@@ -36,7 +36,7 @@ public class ReplicaTest implements Replica.Listener {
     return Update.of(new Key("shop", "db"), version, JsonObject.EMPTY);
   }
 
-  private static Optional<KeyStatus> status(Replica replica) throws InterruptedException {
+  private static Optional<KeyStatus> status(LocalReplica replica) throws InterruptedException {
     return replica.status("shop/db", Set.of("shop")).orElseThrow().key();
   }
 
@@ -73,7 +73,7 @@ public class ReplicaTest implements Replica.Listener {
 
   @Test
   void reportsWhetherItRequiresRollingUpdatesButAcceptsAllUpdates() throws Exception {
-    Replica replica = replica(Trust.EVERYONE, ROLLING);
+    LocalReplica replica = replica(Trust.EVERYONE, ROLLING);
     for (String key : List.of("shop/db", "shop/web")) {
       ConfigStatus status = replica.status(key, Set.of("shop")).orElseThrow();
       assertThat(ConfigStatus.parse(status.payload())).isEqualTo(status);
@@ -85,7 +85,7 @@ public class ReplicaTest implements Replica.Listener {
 
   @Test
   void notifiesListenersOfReceivedUpdatesAndChanges() throws Exception {
-    Replica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     assertThat(replica.received(update(2), "event").changed()).isTrue();
     assertThat(replica.received(update(1), "event").changed()).isFalse();
     assertThat(replica.apply(update(3), "store").changed()).isTrue();
@@ -95,7 +95,7 @@ public class ReplicaTest implements Replica.Listener {
   @Test
   void validatesOnlyNewUpdatesAndRemembersRejections() throws Exception {
     List<Long> asked = new ArrayList<>();
-    Replica replica =
+    LocalReplica replica =
         replica(
             Trust.EVERYONE,
             update -> {
@@ -107,7 +107,7 @@ public class ReplicaTest implements Replica.Listener {
     assertThatThrownBy(() -> replica.apply(update(3), "event"))
         .isInstanceOf(RejectedException.class)
         .hasMessage("too new");
-    assertThat(replica.applyAll(List.of(update(3), update(1)), "peer").values())
+    assertThat(replica.facade().applyAll(List.of(update(3), update(1)), "peer").values())
         .extracting(UpdateResult::result)
         .containsExactlyInAnyOrder(Result.REJECTED, Result.OLDER_OR_EQUAL);
     assertThat(asked).containsExactly(2L, 3L, 3L);
@@ -119,7 +119,7 @@ public class ReplicaTest implements Replica.Listener {
 
   @Test
   void reportsALongVersionThatItCannotFetchAsRejected() throws Exception {
-    Replica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     Update update = update(4);
     Announcement announcement =
         new Announcement(
@@ -138,15 +138,14 @@ public class ReplicaTest implements Replica.Listener {
 
   @Test
   void saysWhyItDoesNotHaveAVersionYet() throws Exception {
-    Replica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     replica.missed(update(4).key(), update(4).version(), "the secret is wrong");
     assertThat(status(replica))
-        .hasValueSatisfying(
-            key -> {
-              assertThat(key.reason()).isEqualTo("the secret is wrong");
-              assertThat(key.rejected()).isEmpty();
-              assertThat(key.drift()).isEqualTo("missing");
-            });
+        .hasValueSatisfying(key -> {
+          assertThat(key.reason()).isEqualTo("the secret is wrong");
+          assertThat(key.rejected()).isEmpty();
+          assertThat(key.drift()).isEqualTo("missing");
+        });
     assertThat(product(replica)).isEqualTo("db version 4: the secret is wrong");
     replica.apply(update(4), "peer");
     assertThat(status(replica).map(KeyStatus::reason)).hasValue("");
@@ -155,7 +154,7 @@ public class ReplicaTest implements Replica.Listener {
 
   @Test
   void namesAKeyOfAProductThatIsNotInEffect() throws Exception {
-    Replica replica =
+    LocalReplica replica =
         replica(
             Trust.EVERYONE,
             update -> update.version().number() > 4 ? Optional.of("too new") : Optional.empty());
@@ -167,7 +166,7 @@ public class ReplicaTest implements Replica.Listener {
     assertThat(product(replica)).isEqualTo("db version 5: too new");
   }
 
-  private static String product(Replica replica) throws InterruptedException {
+  private static String product(LocalReplica replica) throws InterruptedException {
     byte[] answer = replica.answerStatus("shop", Set.of("shop")).orElseThrow();
     return ConfigStatus.parse(answer).products().get(0).reason();
   }
@@ -175,23 +174,24 @@ public class ReplicaTest implements Replica.Listener {
   @Test
   void rejectsUnsignedUpdatesFromEventsAndPeers() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
-    Replica replica = replica(Trust.of(List.of(pair.publicKey())), UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = replica(Trust.of(List.of(pair.publicKey())), UpdateValidator.ACCEPT_ALL);
     assertThatThrownBy(() -> replica.apply(update(1), "event"))
         .isInstanceOf(RejectedException.class);
-    assertThat(replica.applyAll(List.of(update(1)), "peer").values())
+    assertThat(replica.facade().applyAll(List.of(update(1)), "peer").values())
         .allMatch(UpdateResult::isError);
     assertThat(changes).isEmpty();
     assertThat(status(replica).map(KeyStatus::reason).orElse("")).startsWith("not signed");
     assertThat(product(replica)).isEmpty();
     Update signed = SigningKey.parse(pair.text()).sign(update(1));
-    assertThat(replica.applyAll(List.of(signed), "peer").values()).allMatch(UpdateResult::changed);
+    assertThat(replica.facade().applyAll(List.of(signed), "peer").values())
+        .allMatch(UpdateResult::changed);
     assertThat(status(replica).map(KeyStatus::reason)).hasValue("");
   }
 
   @Test
   void readsTheStatusFromFilesNotFromTheIndex() throws Exception {
-    Replica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
-    replica.useIndex(new ConfigIndex(replica.store(), Clock.systemUTC()));
+    LocalReplica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    replica.useIndex(new ConfigIndex(replica.store().facade(), Clock.systemUTC()));
     assertThat(status(replica)).isEmpty();
     replica.apply(update(7), "event");
     assertThat(status(replica)).flatMap(KeyStatus::version).map(Version::number).hasValue(7L);
@@ -199,14 +199,13 @@ public class ReplicaTest implements Replica.Listener {
 
   @Test
   void reportsTheVersionOfAFileWithoutARecord() throws Exception {
-    Replica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     Files.createDirectories(confDir.resolve("shop"));
     Files.write(confDir.resolve("shop/db.json"), update(12).fileBytes());
     assertThat(status(replica))
-        .hasValueSatisfying(
-            key -> {
-              assertThat(key.version()).contains(update(12).version());
-              assertThat(key.drift()).isEqualTo("unmanaged");
-            });
+        .hasValueSatisfying(key -> {
+          assertThat(key.version()).contains(update(12).version());
+          assertThat(key.drift()).isEqualTo("unmanaged");
+        });
   }
 }

@@ -33,7 +33,7 @@ class StagingTest {
   @TempDir Path folder;
 
   private final List<String> notices = new ArrayList<>();
-  private ConfigStore store;
+  private LocalStore store;
   private Path file;
 
   @BeforeEach
@@ -47,7 +47,7 @@ class StagingTest {
   }
 
   private void stage(Update update) throws InterruptedException {
-    store.stage(update, staged(update));
+    store.facade().stage(update, staged(update));
   }
 
   private void assertShows(Update update) throws InterruptedException {
@@ -65,7 +65,7 @@ class StagingTest {
     assertThat(store.content(SECURITY, update(2, "b").version())).isPresent();
     assertThat(store.newest(SECURITY)).contains(update(1, "a").version());
     assertThat(store.staged()).containsEntry(SECURITY, staged(update(2, "b")));
-    Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     assertThat(replica.status("product1/security", Set.of("product1")))
         .get()
         .extracting(status -> status.key().orElseThrow().drift())
@@ -120,10 +120,10 @@ class StagingTest {
   void isRolledBackOnce() throws Exception {
     store.apply(update(1, "a"), "event");
     stage(update(2, "b"));
-    assertThat(store.giveBack(SECURITY, "")).isTrue();
+    assertThat(store.facade().giveBack(SECURITY, "")).isTrue();
     assertShows(update(1, "a"));
     assertThat(store.state(SECURITY).drift()).isEmpty();
-    assertThat(store.giveBack(SECURITY, "")).isFalse();
+    assertThat(store.facade().giveBack(SECURITY, "")).isFalse();
     assertThat(store.staged(SECURITY).orElseThrow().isReturned()).isTrue();
     assertThat(store.staged(SECURITY).orElseThrow().version()).isEqualTo(update(2, "b").version());
     assertThat(notices).isEmpty();
@@ -138,18 +138,18 @@ class StagingTest {
     store.apply(update(1, "a"), "event");
     stage(update(2, "b"));
     assertThat(takenBack(store)).isEmpty();
-    store.giveBack(SECURITY, "it failed");
+    store.facade().giveBack(SECURITY, "it failed");
     assertThat(takenBack(store)).contains(2L);
     Clock later = Clock.offset(Updates.CLOCK, Duration.ofMinutes(10));
     FileStore files = new FileStore(later, notice -> {});
-    assertThat(takenBack(new ConfigStore(folder, files, later, 10, notices::add))).isEmpty();
+    assertThat(takenBack(new LocalStore(folder, files, later, 10, notices::add))).isEmpty();
     store.apply(update(3, "c"), "event");
     assertThat(takenBack(store)).isEmpty();
   }
 
-  private static Optional<Long> takenBack(ConfigStore store) throws InterruptedException {
+  private static Optional<Long> takenBack(LocalStore store) throws InterruptedException {
     byte[] answer =
-        new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL)
+        new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL)
             .status("product1/security", Set.of("product1"))
             .orElseThrow()
             .payload();
@@ -161,14 +161,14 @@ class StagingTest {
     stage(update(1, "a"));
     assertShows(update(1, "a"));
     assertThat(store.newest(SECURITY)).isEmpty();
-    store.giveBack(SECURITY, "");
+    store.facade().giveBack(SECURITY, "");
     assertThat(file).doesNotExist();
 
     store.apply(update(2, "a"), "event");
     store.apply(deletion(3), "event");
     stage(update(4, "b"));
     assertShows(update(4, "b"));
-    store.giveBack(SECURITY, "");
+    store.facade().giveBack(SECURITY, "");
     assertThat(file).doesNotExist();
     assertThat(store.state(SECURITY).drift()).isEmpty();
     assertThat(store.apply(update(5, "b"), "event").result()).isEqualTo(Result.APPLIED);
@@ -189,7 +189,7 @@ class StagingTest {
     stage(update(2, "b"));
     Files.writeString(file, "{\"mine\": 1}");
     assertThat(store.state(SECURITY).drift()).contains(Drift.BROKEN);
-    store.giveBack(SECURITY, "");
+    store.facade().giveBack(SECURITY, "");
     assertShows(update(1, "a"));
     assertThat(folder.resolve(".serf-handler/config/product1/security.edited"))
         .hasContent("{\"mine\": 1}");
@@ -213,7 +213,7 @@ class StagingTest {
 
   @Test
   void listenersSeeStagingAndRollbackButNotThePublication() throws Exception {
-    Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica = new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     List<Long> changes = new ArrayList<>();
     replica.addListener(
         new Replica.Listener() {
@@ -226,9 +226,9 @@ class StagingTest {
           public void renewed(Key key, Version version) {}
         });
     replica.apply(update(1, "a"), "event");
-    replica.stage(update(2, "b"), staged(update(2, "b")));
-    replica.giveBack(SECURITY, "");
-    replica.stage(update(3, "b"), staged(update(3, "b")));
+    replica.facade().stage(update(2, "b"), staged(update(2, "b")));
+    replica.facade().giveBack(SECURITY, "");
+    replica.facade().stage(update(3, "b"), staged(update(3, "b")));
     replica.apply(update(3, "b"), "event");
     assertThat(changes).containsExactly(1L, 2L, 1L, 3L);
   }
@@ -253,8 +253,8 @@ class StagingTest {
   @Test
   void aFullDiskLeavesNothingHalfDone() throws Exception {
     FullDisk disk = new FullDisk(folder);
-    store = new ConfigStore(disk, Duration.ofSeconds(5), 1000, Updates.CLOCK, 10, notices::add);
-    Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    store = new LocalStore(disk, Duration.ofSeconds(5), 1000, Updates.CLOCK, 10, notices::add);
+    LocalReplica replica = new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     List<Long> changes = new ArrayList<>();
     replica.addListener(
         new Replica.Listener() {
@@ -265,18 +265,20 @@ class StagingTest {
         });
     replica.apply(update(1, "a"), "event");
     disk.isFull = true;
-    assertThatThrownBy(() -> replica.stage(update(2, "b"), staged(update(2, "b"))))
+    assertThatThrownBy(() -> replica.facade().stage(update(2, "b"), staged(update(2, "b"))))
         .isInstanceOf(StoreException.class);
     disk.isFull = false;
     assertThat(store.staged()).isEmpty();
     assertShows(update(1, "a"));
 
-    replica.stage(update(2, "b"), staged(update(2, "b")));
+    replica.facade().stage(update(2, "b"), staged(update(2, "b")));
     disk.isFull = true;
-    assertThatThrownBy(() -> replica.giveBack(SECURITY, "")).isInstanceOf(StoreException.class);
-    assertThatThrownBy(() -> replica.giveBack(SECURITY, "")).isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> replica.facade().giveBack(SECURITY, ""))
+        .isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> replica.facade().giveBack(SECURITY, ""))
+        .isInstanceOf(StoreException.class);
     disk.isFull = false;
-    replica.giveBack(SECURITY, "");
+    replica.facade().giveBack(SECURITY, "");
     assertShows(update(1, "a"));
     assertThat(changes).containsExactly(1L, 2L, 1L);
   }
@@ -314,7 +316,7 @@ class StagingTest {
   }
 
   private interface Work {
-    void in(ConfigStore store) throws InterruptedException;
+    void in(LocalStore store) throws InterruptedException;
   }
 
   /**
@@ -326,18 +328,18 @@ class StagingTest {
     List<Optional<Version>> shown = new ArrayList<>();
     for (int steps = 0; steps < 2; steps++) {
       Path directory = folder.resolve("crash" + isStaged + steps);
-      ConfigStore before = store(directory);
+      LocalStore before = store(directory);
       before.apply(update(1, "a"), "event");
       if (isStaged) {
-        before.stage(update(2, "b"), staged(update(2, "b")));
+        before.facade().stage(update(2, "b"), staged(update(2, "b")));
       }
       Limited files = new Limited(directory, steps);
-      ConfigStore store =
-          new ConfigStore(files, Duration.ofSeconds(5), 1000, Updates.CLOCK, 10, notices::add);
+      LocalStore store =
+          new LocalStore(files, Duration.ofSeconds(5), 1000, Updates.CLOCK, 10, notices::add);
       try {
         work.in(store);
       } catch (Crash e) {
-        ConfigStore next = store(directory, notices::add);
+        LocalStore next = store(directory, notices::add);
         assertThat(next.staged()).isNotNull(); // The daemon makes the same call at startup.
         shown.add(next.state(SECURITY).shown());
         Version version = shown.get(steps).orElseThrow();
@@ -353,9 +355,9 @@ class StagingTest {
   void theNextProcessCompletesWhatACrashInterrupted() throws Exception {
     Optional<Version> old = Optional.of(update(1, "a").version());
     Optional<Version> next = Optional.of(update(2, "b").version());
-    assertThat(crash(false, store -> store.stage(update(2, "b"), staged(update(2, "b")))))
+    assertThat(crash(false, store -> store.facade().stage(update(2, "b"), staged(update(2, "b")))))
         .containsExactly(old, next);
-    assertThat(crash(true, store -> assertThat(store.giveBack(SECURITY, "")).isTrue()))
+    assertThat(crash(true, store -> assertThat(store.facade().giveBack(SECURITY, "")).isTrue()))
         .containsExactly(next, old);
   }
 

@@ -33,9 +33,9 @@ class TombstoneArchiveTest {
   private final List<String> notices = new ArrayList<>();
   private long minute;
 
-  private ConfigStore store() {
+  private LocalStore store() {
     Clock clock = Clock.fixed(Instant.ofEpochSecond(60 * minute), ZoneOffset.UTC);
-    return new ConfigStore(
+    return new LocalStore(
         Updates.configFiles(folder), Duration.ofSeconds(5), 20, clock, 10, notices::add);
   }
 

@@ -36,19 +36,19 @@ final class Updates {
   }
 
   /** Creates a store that fails the test if it reports a notice. */
-  static ConfigStore store(Path confDir) {
+  static LocalStore store(Path confDir) {
     return store(confDir, Updates::none);
   }
 
-  static ConfigStore store(Path confDir, Consumer<String> notices) {
+  static LocalStore store(Path confDir, Consumer<String> notices) {
     return store(confDir, ConfigStore.DEFAULT_HISTORY, notices);
   }
 
-  static ConfigStore store(Path confDir, int history, Consumer<String> notices) {
-    return new ConfigStore(confDir, files(), CLOCK, history, notices);
+  static LocalStore store(Path confDir, int history, Consumer<String> notices) {
+    return new LocalStore(confDir, files(), CLOCK, history, notices);
   }
 
-  static ConfigStore impatient(Path confDir) {
+  static LocalStore impatient(Path confDir) {
     return store(configFiles(confDir), Duration.ofMillis(20), 1000);
   }
 
@@ -56,12 +56,12 @@ final class Updates {
    * Creates a store with a long lock timeout, for processes that compete for the lock and may
    * rarely find it free.
    */
-  static ConfigStore patient(Path confDir) {
+  static LocalStore patient(Path confDir) {
     return store(configFiles(confDir), Duration.ofMinutes(5), 1000);
   }
 
-  static ConfigStore store(ConfigFiles files, Duration lockTimeout, int maxKeys) {
-    return new ConfigStore(
+  static LocalStore store(ConfigFiles files, Duration lockTimeout, int maxKeys) {
+    return new LocalStore(
         files, lockTimeout, maxKeys, CLOCK, ConfigStore.DEFAULT_HISTORY, Updates::none);
   }
 

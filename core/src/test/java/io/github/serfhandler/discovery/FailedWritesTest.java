@@ -39,8 +39,8 @@ class FailedWritesTest {
     for (String node : List.of("web1", "web2")) {
       String json =
           """
-    {"nodes":[{"name":"%s","since":1,"address":"127.0.0.1:7946","sample":"AA=="}]}
-    """
+          {"nodes":[{"name":"%s","since":1,"address":"127.0.0.1:7946","sample":"AA=="}]}
+          """
               .formatted(node);
       store.write(file, json.getBytes(UTF_8));
       addresses.restore();

@@ -607,11 +607,10 @@ class MembershipPollerTest {
     Files.writeString(json(), "edited");
     clock.advance(Duration.ofSeconds(3));
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              follower.step();
-              assertThat(text()).contains("\"node1\"");
-            });
+        .untilAsserted(() -> {
+          follower.step();
+          assertThat(text()).contains("\"node1\"");
+        });
   }
 
   @Test

@@ -82,12 +82,11 @@ class NameConflictTest {
       await().until(() -> !conflict.problems().isEmpty());
       assertThat(conflict.problems())
           .singleElement()
-          .satisfies(
-              problem -> {
-                assertThat(problem.code()).isEqualTo(ProblemCode.NODE_NAME_CONFLICT);
-                assertThat(problem.text()).isEqualTo("two machines have the node name web1");
-                assertThat(problem.reason()).contains("10.0.0.9:7946", "10.0.0.2:7946");
-              });
+          .satisfies(problem -> {
+            assertThat(problem.code()).isEqualTo(ProblemCode.NODE_NAME_CONFLICT);
+            assertThat(problem.text()).isEqualTo("two machines have the node name web1");
+            assertThat(problem.reason()).contains("10.0.0.9:7946", "10.0.0.2:7946");
+          });
       conflict.passed(pass("web1", "10.0.0.9"));
       conflict.passed(pass("web4", "10.0.0.4"));
       now.addAndGet(30_000_000_000L);

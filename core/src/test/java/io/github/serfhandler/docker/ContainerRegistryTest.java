@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Registers containers beside each other and beside applications. No check runs. */
 class ContainerRegistryTest {
   private static final Host HOST =
-      new Host("n", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop"));
+      new Host(
+          "n", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop"), /* hasPeers= */ true);
 
   @TempDir Path folder;
   private final LocalServices services = new LocalServices(Scheduler.SYSTEM);

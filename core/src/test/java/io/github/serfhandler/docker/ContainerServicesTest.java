@@ -40,7 +40,12 @@ class ContainerServicesTest {
   private ContainerServices of(TestContainer description) {
     Container container = parse(description);
     assertThat(container.asksForRegistration()).isTrue();
-    Host host = new Host("web1", requireNonNull(Addresses.parse(nodeAddress)), Set.of("shop"));
+    Host host =
+        new Host(
+            "web1",
+            requireNonNull(Addresses.parse(nodeAddress)),
+            Set.of("shop"),
+            /* hasPeers= */ true);
     return ContainerServices.of(container, container.network(), host);
   }
 
@@ -484,16 +489,15 @@ class ContainerServicesTest {
     ContainerServices found = of(web(TRAEFIK, RULE, label, "traefik.http.routers.a.middlewares=m"));
     assertThat(found.problems)
         .hasSize(problems)
-        .allSatisfy(
-            one ->
-                assertThat(one.reason()).contains("forwardauth.address").doesNotContain("hunter2"));
+        .allSatisfy(one ->
+            assertThat(one.reason()).contains("forwardauth.address").doesNotContain("hunter2"));
     assertThat(found.services.get(0).tags()).contains(label);
   }
 
   @Test
   void givesARemedyThatFitsTheNetwork() {
     assertThat(refusal(web(TRAEFIK, SERVER_PORT + 7000)).remedy()).contains("not internal");
-    Host host = new Host("web1", InetAddress.getLoopbackAddress(), Set.of());
+    Host host = new Host("web1", InetAddress.getLoopbackAddress(), Set.of(), /* hasPeers= */ true);
     ContainerNetwork shared = parse(new TestContainer("vpn")).network();
     assertThat(ContainerServices.of(parse(web(TRAEFIK)), shared, host).problems.get(0).remedy())
         .contains("on the container vpn");

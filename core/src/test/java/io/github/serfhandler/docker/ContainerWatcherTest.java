@@ -51,6 +51,7 @@ class ContainerWatcherTest {
   private @Nullable ContainerWatcher watcher;
   private Duration timeout = Duration.ofMinutes(1);
   private boolean areBridgesRouted;
+  private boolean hasPeers = true;
 
   @BeforeEach
   void create() throws IOException {
@@ -83,7 +84,8 @@ class ContainerWatcherTest {
             ContainerRunsTest.file(folder),
             listInterval,
             timeout);
-    watcher.runOn(new Host("web1", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop")));
+    watcher.runOn(
+        new Host("web1", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop"), hasPeers));
   }
 
   /** Starts a watcher that lists the containers only once, and waits for these services. */
@@ -102,11 +104,10 @@ class ContainerWatcherTest {
 
   private void awaitServices(String... endpoints) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(services.services())
-                    .map(state -> state.service().toString())
-                    .containsExactlyInAnyOrder(endpoints));
+        .untilAsserted(() ->
+            assertThat(services.services())
+                .map(state -> state.service().toString())
+                .containsExactlyInAnyOrder(endpoints));
   }
 
   private List<Problem> problems() {
@@ -117,16 +118,15 @@ class ContainerWatcherTest {
   private void awaitProblem(String text) {
     AtomicReference<List<Problem>> found = new AtomicReference<>(List.of());
     Reactions reactions = new Reactions(() -> 0, () -> {});
-    reactions.add("problems", Duration.ZERO, () -> found.set(problems()));
+    reactions.add("problems", Duration.ZERO, watcher.problemChanges(), () -> found.set(problems()));
     await()
-        .untilAsserted(
-            () -> {
-              long unused = reactions.run();
-              assertThat(found.get())
-                  .singleElement()
-                  .satisfies(one -> assertThat(one.toString()).contains(text))
-                  .returns(ProblemCode.DOCKER_UNREACHABLE, Problem::code);
-            });
+        .untilAsserted(() -> {
+          long unused = reactions.run();
+          assertThat(found.get())
+              .singleElement()
+              .satisfies(one -> assertThat(one.toString()).contains(text))
+              .returns(ProblemCode.DOCKER_UNREACHABLE, Problem::code);
+        });
   }
 
   @ParameterizedTest
@@ -368,6 +368,75 @@ class ContainerWatcherTest {
     follow("published:1", "web:192.0.2.77:80");
     await().until(() -> !problems().isEmpty());
     assertThat(problems()).singleElement().asString().contains("swarm", "is not published");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1 2, '', 2, ''",
+    "1, '', 1, ''",
+    "1 2 5, '', 5, ''",
+    "1 2 3, '', 3, 'back, proxy are equally suitable'",
+    "1 2 3 5, proxy, 2, ''",
+    "2 3, shop_front, 3, no usable address on the network \"shop_front\"",
+    "2 3 6, front, 6, ''",
+    "2 4, proxy, 2, ''",
+    "1 2, a-db, 1, ''"
+  })
+  void choosesAmongTheNetworksOfAContainer(String ids, String label, int chosen, String problem) {
+    areBridgesRouted = true;
+    engine.network("1", "a-db", "bridge", ", \"Internal\": true");
+    engine.network("2", "proxy", "bridge", "");
+    engine.network("3", "back", "bridge", "");
+    engine.network("4", "shop_proxy", "bridge", "");
+    engine.network("5", "vlan", "macvlan", "");
+    engine.network("6", "shop_front", "bridge", "");
+    TestContainer web =
+        new TestContainer(
+                "web",
+                "SERVICE_NAME=web",
+                "com.docker.compose.project=shop",
+                "com.docker.compose.service=web",
+                "traefik.docker.network=" + label)
+            .port("80/tcp");
+    List.of(ids.split(" ")).forEach(id -> web.network(id, "192.0.2.1" + id));
+    engine.add(web);
+
+    follow("web:192.0.2.1" + chosen + ":80");
+
+    assertThat(problems())
+        .hasSize(problem.isEmpty() ? 0 : 1)
+        .allMatch(one -> one.code() == ProblemCode.CONTAINER_LABEL_INVALID && !one.isNote())
+        .allSatisfy(one -> assertThat(one.toString()).contains(problem, "traefik.docker.network"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "47, '', true, 0",
+    "48, '', true, 1",
+    "52, nat, true, 1",
+    "48, '', false, 0",
+    "48, nat-unprotected, true, 0",
+    "48, routed, true, 0"
+  })
+  void notesOncePerNetworkThatDockerBlocksOtherMachines(
+      int version, String mode, boolean hasPeers, int notes) throws IOException {
+    areBridgesRouted = true;
+    this.hasPeers = hasPeers;
+    engine.close();
+    engine = new FakeEngine(folder.resolve("s"), 24, version);
+    String option = "com.docker.network.bridge.gateway_mode_ipv4";
+    engine.network(
+        "1", "apps", "bridge", ", \"Options\": {\"%s\": \"%s\"}".formatted(option, mode));
+    engine.add(new TestContainer("a", "SERVICE_NAME=a").port("7000/tcp").network("1", "192.0.2.7"));
+    engine.add(new TestContainer("b", "SERVICE_NAME=b").port("7000/tcp").network("1", "192.0.2.8"));
+
+    follow("a:192.0.2.7:7000", "b:192.0.2.8:7000");
+
+    assertThat(problems())
+        .hasSize(notes)
+        .allMatch(one -> one.code() == ProblemCode.CONTAINER_UNREACHABLE && one.isNote())
+        .allSatisfy(
+            one -> assertThat(one.toString()).contains("apps", option + "=nat-unprotected"));
   }
 
   @Test

@@ -60,6 +60,13 @@ final class FakeEngine implements AutoCloseable {
     containers.put(container.name, container);
   }
 
+  /** Adds a network, with further JSON fields that each begin with a comma. */
+  void network(String id, String name, String driver, String fields) {
+    replaced.put(
+        "/networks/" + id,
+        OK + "\r\n{\"Name\": \"%s\", \"Driver\": \"%s\"%s}".formatted(name, driver, fields));
+  }
+
   boolean hasStream() {
     return !streams.isEmpty();
   }
@@ -131,7 +138,7 @@ final class FakeEngine implements AutoCloseable {
     if (parts.length == 2) {
       return OK + "Api-Version: 1." + newest + "\r\n\r\n";
     } else if (parts[1].equals("networks")) {
-      return OK + "\r\n{\"Driver\": \"" + parts[2] + "\"}";
+      return OK + "\r\n{\"Name\": \"%1$s\", \"Driver\": \"%1$s\"}".formatted(parts[2]);
     } else if (parts.length == 3) {
       return containers.keySet().stream()
           .sorted()

@@ -28,7 +28,11 @@ class FrozenLabelsTest {
   @Test
   void registersTheSameServices() {
     Host host =
-        new Host("m1", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop", "blog"));
+        new Host(
+            "m1",
+            requireNonNull(Addresses.parse("192.0.2.1")),
+            Set.of("shop", "blog"),
+            /* hasPeers= */ true);
     assertThat(
             JsonValue.parse(release.readSetup("containers.json")).asArray().elements().stream()
                 .map(Container::parse)

@@ -18,6 +18,7 @@ final class TestContainer {
   private final Map<String, JsonValue> exposed = new TreeMap<>();
   private final Map<String, JsonValue> ports = new TreeMap<>();
   private final Map<String, JsonValue> state = new TreeMap<>();
+  private final Map<String, JsonValue> networks = new TreeMap<>();
   private int restarts;
   private String mode = "bridge";
   private String stopSignal = "";
@@ -78,6 +79,17 @@ final class TestContainer {
     return this;
   }
 
+  /** Connects the container to a network, instead of the one that is named after its mode. */
+  @CanIgnoreReturnValue
+  synchronized TestContainer network(String id, String address) {
+    networks.put(id, address(id, address));
+    return this;
+  }
+
+  private static JsonValue address(String id, String address) {
+    return JsonObject.builder().put("NetworkID", id).put("IPAddress", address).build();
+  }
+
   /** Begins a new run, as a restart policy does. */
   @CanIgnoreReturnValue
   synchronized TestContainer restart() {
@@ -89,7 +101,7 @@ final class TestContainer {
     return """
     {"Name": "/%s", "RestartCount": %d, "State": %s, "HostConfig": {"NetworkMode": "%s", "PortBindings": {"7000/tcp": []}},
      "Config": {"Image": "registry.test:5000/team/app:1", "Labels": %s, "Env": %s, "ExposedPorts": %s, "StopSignal": "%s"},
-     "NetworkSettings": {"Ports": %s, "Networks": {"n": {"NetworkID": "%s", "IPAddress": "192.0.2.77"}}}}
+     "NetworkSettings": {"Ports": %s, "Networks": %s}}
     """
         .formatted(
             name,
@@ -101,6 +113,10 @@ final class TestContainer {
             JsonObject.of(exposed).compact(),
             stopSignal,
             JsonObject.of(ports).compact(),
-            mode.replace(':', '-'));
+            JsonObject.of(
+                    networks.isEmpty()
+                        ? Map.of("n", address(mode.replace(':', '-'), "192.0.2.77"))
+                        : networks)
+                .compact());
   }
 }

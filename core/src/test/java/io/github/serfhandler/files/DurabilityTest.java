@@ -66,10 +66,8 @@ class DurabilityTest {
     }
     String prefix = folder.toRealPath().toString();
     return RecordingFile.readAllEvents(dump).stream()
-        .filter(
-            event ->
-                event.hasField("path")
-                    && String.valueOf(event.getString("path")).startsWith(prefix))
+        .filter(event ->
+            event.hasField("path") && String.valueOf(event.getString("path")).startsWith(prefix))
         .sorted(Comparator.comparing(RecordedEvent::getStartTime))
         .map(DurabilityTest::describe)
         .toList();

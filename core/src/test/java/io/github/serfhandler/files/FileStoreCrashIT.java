@@ -73,14 +73,13 @@ class FileStoreCrashIT {
     for (int i = 0; i < 4; i++) {
       byte[] bytes = StoreProbe.CONTENTS.get(i % StoreProbe.CONTENTS.size());
       FileStore store = i % 2 == 0 ? shared : new FileStore(Clock.systemUTC(), notice -> {});
-      writers.add(
-          () -> {
-            for (int round = 0; round < 40; round++) {
-              store.write(file, bytes);
-              assertComplete(file);
-            }
-            return true;
-          });
+      writers.add(() -> {
+        for (int round = 0; round < 40; round++) {
+          store.write(file, bytes);
+          assertComplete(file);
+        }
+        return true;
+      });
     }
     ExecutorService threads = Executors.newFixedThreadPool(writers.size());
     try {

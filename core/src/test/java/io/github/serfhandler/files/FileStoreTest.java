@@ -152,10 +152,9 @@ class FileStoreTest {
     assertThatThrownBy(() -> Directories.open(file, "rw-------", Set.of(StandardOpenOption.WRITE)))
         .hasMessageContaining("pipe");
     // Covers a pipe that replaces the file after its attributes were read.
-    assertThatThrownBy(
-            () ->
-                Directories.openWithTimeout(
-                    file, Set.of(StandardOpenOption.READ), Duration.ofMillis(1)))
+    assertThatThrownBy(() ->
+            Directories.openWithTimeout(
+                file, Set.of(StandardOpenOption.READ), Duration.ofMillis(1)))
         .hasMessageContaining("replaced it with a pipe");
     new TempFiles(Clock.systemUTC(), (path, text) -> notices.add(text)).sweep(file);
     assertThat(notices).singleElement().asString().contains("cannot be searched");

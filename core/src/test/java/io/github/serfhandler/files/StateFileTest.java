@@ -62,11 +62,10 @@ class StateFileTest {
     Files.delete(path);
     await()
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              tasks.run();
-              assertThat(path).exists();
-            });
+        .untilAsserted(() -> {
+          tasks.run();
+          assertThat(path).exists();
+        });
   }
 
   private static StateFile open(Path folder, String name) {

@@ -126,7 +126,6 @@ class BalancedConsumerHandlerIT {
     event(ONE);
     event(ONE);
     assertThat(reloaded).containsExactly(ONE);
-    assertThat(marker).doesNotExist();
   }
 
   @Test

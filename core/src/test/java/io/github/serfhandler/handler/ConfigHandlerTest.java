@@ -184,12 +184,11 @@ class ConfigHandlerTest {
     assertThat(result.outcome()).isEqualTo(Outcome.FAILED);
     assertThat(answer(result)).startsWith("error: cannot write " + file() + ": ");
     assertThat(result.failure())
-        .hasValueSatisfying(
-            failure ->
-                assertThat(failure)
-                    .isInstanceOf(HandlerException.class)
-                    .hasMessageStartingWith("cannot write " + file() + ": ")
-                    .hasMessageContaining("ot a directory"));
+        .hasValueSatisfying(failure ->
+            assertThat(failure)
+                .isInstanceOf(HandlerException.class)
+                .hasMessageStartingWith("cannot write " + file() + ": ")
+                .hasMessageContaining("ot a directory"));
     assertThat(handler.rejected()).isZero();
   }
 
@@ -232,11 +231,10 @@ class ConfigHandlerTest {
     assertThat(answer(result)).isEqualTo("[1,\"é\"]");
     Payload bad = Payload.ofText("{\"a\": hunter2}");
     assertThat(HandlerCall.run(echo, new QueryEvent(0, 0, 1, "echo", bad), node).failure())
-        .hasValueSatisfying(
-            failure ->
-                assertThat(failure)
-                    .isInstanceOf(HandlerException.class)
-                    .hasMessageStartingWith("the payload is not JSON: line 1, column 7: ")
-                    .hasMessageNotContaining("hunter2"));
+        .hasValueSatisfying(failure ->
+            assertThat(failure)
+                .isInstanceOf(HandlerException.class)
+                .hasMessageStartingWith("the payload is not JSON: line 1, column 7: ")
+                .hasMessageNotContaining("hunter2"));
   }
 }

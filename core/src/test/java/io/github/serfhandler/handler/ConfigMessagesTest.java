@@ -8,8 +8,9 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -53,11 +54,11 @@ class ConfigMessagesTest {
 
   private ShopNode node(Trust trust) {
     Clock clock = Clock.systemUTC();
-    ConfigStore store =
-        new ConfigStore(folder, new FileStore(clock, lines::add), clock, 10, lines::add);
+    LocalStore store =
+        new LocalStore(folder, new FileStore(clock, lines::add), clock, 10, lines::add);
     return new ShopNode(
         folder,
-        new Replica(store, trust, UpdateValidator.ACCEPT_ALL),
+        new LocalReplica(store, trust, UpdateValidator.ACCEPT_ALL),
         (level, text) -> lines.add(level + " " + text));
   }
 

@@ -81,10 +81,23 @@ class ConsumerHandlerTest {
   }
 
   @Test
-  void reloadsAtTheFirstPassOnlyIfAFileWasWritten() throws Exception {
+  void getsTheCurrentServicesAtEachStartOfTheDaemon() throws Exception {
     pass(ONE, List.of());
     event();
-    assertThat(changes).isEmpty();
+    handler = start();
+    event();
+    assertThat(changes).containsExactly(ONE, ONE);
+  }
+
+  @Test
+  void aProcessForOneEventGetsOnlyUnseenServicesWhoeverHasWrittenTheFiles() throws Exception {
+    node.isOneShot = true;
+    for (View view : List.of(ONE, ONE, TWO, TWO, ONE)) {
+      pass(view, List.of());
+      handler = start();
+      event();
+    }
+    assertThat(changes).containsExactly(ONE, TWO, ONE);
   }
 
   @Test
@@ -111,7 +124,7 @@ class ConsumerHandlerTest {
     event();
     pass(TWO, List.of());
     event();
-    assertThat(changes).containsExactly(TWO);
+    assertThat(changes).containsExactly(ONE, TWO);
   }
 
   @Test
@@ -131,6 +144,7 @@ class ConsumerHandlerTest {
 
   @Test
   void theNextProcessRetriesAFailedReload() throws Exception {
+    node.isOneShot = true;
     reloadFails = true;
     pass(ONE, WRITTEN);
     Thread.currentThread().interrupt(); // A call that times out can leave the interrupt flag set.

@@ -86,10 +86,9 @@ class HandlerCallTest {
   @MethodSource("anything")
   void convertsAnyExceptionToAResult(Throwable thrown) {
     HandlerCall result =
-        call(
-            () -> {
-              throw thrown;
-            });
+        call(() -> {
+          throw thrown;
+        });
     assertThat(result.outcome()).isEqualTo(Outcome.FAILED);
     assertThat(result.failure()).contains(thrown);
     assertThat(result.answer()).isEqualTo(Payload.EMPTY);
@@ -99,28 +98,27 @@ class HandlerCallTest {
   void distinguishesAnInterruptFromAFailure() {
     Thread.currentThread().interrupt();
     HandlerCall result =
-        call(
-            () -> {
-              new CountDownLatch(1).await();
-              return null;
-            });
+        call(() -> {
+          new CountDownLatch(1).await();
+          return null;
+        });
     assertThat(result.outcome()).isEqualTo(Outcome.TIMED_OUT);
   }
 
   @Test
   void detectsAWrappedInterrupt() {
     assertThat(
-            call(() -> {
-                  throw new SerfInterruptedException("interrupted", true, null);
-                })
+            call(
+                    () -> {
+                      throw new SerfInterruptedException("interrupted", true, null);
+                    })
                 .outcome())
         .isEqualTo(Outcome.TIMED_OUT);
     HandlerCall wrapped =
-        call(
-            () -> {
-              Thread.currentThread().interrupt();
-              throw new IllegalStateException("wrapped");
-            });
+        call(() -> {
+          Thread.currentThread().interrupt();
+          throw new IllegalStateException("wrapped");
+        });
     assertThat(wrapped.outcome()).isEqualTo(Outcome.TIMED_OUT);
   }
 

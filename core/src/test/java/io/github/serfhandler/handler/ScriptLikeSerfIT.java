@@ -140,18 +140,15 @@ class ScriptLikeSerfIT {
                 .withTag("k", "v w=ä\\t")
                 .withTag("größe", "\"1\"'2'"));
     guest.join(agent);
-    handle(
-        event ->
-            event instanceof MemberEvent members
-                && members.type() == MemberEvent.Type.JOIN
-                && members.members().stream().anyMatch(m -> m.name().equals("guest")));
+    handle(event ->
+        event instanceof MemberEvent members
+            && members.type() == MemberEvent.Type.JOIN
+            && members.members().stream().anyMatch(m -> m.name().equals("guest")));
     Awaitility.await()
         .atMost(LONG)
-        .until(
-            () ->
-                Files.exists(folder.resolve("serf/member-join-.stdin"))
-                    && Files.readString(folder.resolve("serf/member-join-.stdin"))
-                        .contains("guest"));
+        .until(() ->
+            Files.exists(folder.resolve("serf/member-join-.stdin"))
+                && Files.readString(folder.resolve("serf/member-join-.stdin")).contains("guest"));
     assertSame("member-join-");
   }
 

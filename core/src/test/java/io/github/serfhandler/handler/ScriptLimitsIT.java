@@ -142,14 +142,13 @@ class ScriptLimitsIT {
     }
     Awaitility.await()
         .atMost(LONG)
-        .untilAsserted(
-            () -> {
-              // Allows for files that the test's own JVM opens meanwhile.
-              assertThat(count(Path.of("/proc/self/fd"))).isLessThan(descriptors + 10);
-              assertThat(Thread.getAllStackTraces().keySet())
-                  .noneMatch(thread -> thread.getName().startsWith("program-"));
-              assertThat(ProcessHandle.current().children()).isEmpty();
-            });
+        .untilAsserted(() -> {
+          // Allows for files that the test's own JVM opens meanwhile.
+          assertThat(count(Path.of("/proc/self/fd"))).isLessThan(descriptors + 10);
+          assertThat(Thread.getAllStackTraces().keySet())
+              .noneMatch(thread -> thread.getName().startsWith("program-"));
+          assertThat(ProcessHandle.current().children()).isEmpty();
+        });
   }
 
   @Test

@@ -27,12 +27,11 @@ final class ScriptProbe {
       tags.put("TEXT", VALUE);
     } else {
       System.getenv()
-          .forEach(
-              (name, value) -> {
-                if (name.startsWith("SERF_TAG_")) {
-                  tags.put(name.substring("SERF_TAG_".length()), value);
-                }
-              });
+          .forEach((name, value) -> {
+            if (name.startsWith("SERF_TAG_")) {
+              tags.put(name.substring("SERF_TAG_".length()), value);
+            }
+          });
     }
     StubNode node = StubNode.withTags(tags);
     SerfEvent event = new UserEvent(1, "e", Payload.ofText(VALUE), false);

@@ -29,6 +29,7 @@ public final class StubNode implements LocalNode {
   public final List<String> logged = Collections.synchronizedList(new ArrayList<>());
 
   int passes;
+  boolean isOneShot;
   private PassResult next = pass(View.EMPTY, List.of(), List.of());
   private Optional<RuntimeException> fault = Optional.empty();
 
@@ -84,6 +85,11 @@ public final class StubNode implements LocalNode {
   static View view(Instance... instances) {
     return new View(
         new TreeMap<>(Map.of("p", new TreeMap<>(Map.of("web", List.of(instances))))), List.of());
+  }
+
+  @Override
+  public boolean isOneShot() {
+    return isOneShot;
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.schedule.Scheduler;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.DrainTimeout;
 import io.github.serfhandler.service.OpenConnections;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,6 +77,7 @@ class ConnectionsIT {
   private Map<String, String> meta = ROLES;
   private Snapshot snapshot = HaproxySnapshots.of();
   private int slots = 2;
+  private HaproxySettings.Mode mode = HaproxySettings.Mode.TCP;
   private @Nullable HaproxyUpdater updater;
 
   @BeforeEach
@@ -279,6 +282,62 @@ class ConnectionsIT {
   }
 
   @Test
+  void reportsAnOldProcessThatARestartHasMadeUnreachable() throws Exception {
+    List<HeldConnection> held = connectAroundAReload(start(false, true, State.UP));
+    stopDaemon();
+    startUpdater(true);
+    awaitProblems(Problem.Severity.WARNING);
+    apply(State.DRAINED, State.UP);
+    assertThat(remaining().uncounted()).contains("cannot be reached");
+    held.get(0).close();
+    awaitProblems();
+  }
+
+  @Test
+  void findsTheMasterSocketAfterARestart() throws Exception {
+    List<HeldConnection> held = connectAroundAReload(start(true, true, State.UP));
+    stopDaemon();
+    startUpdater(true);
+    awaitProblems();
+    apply(State.FAILING, State.UP);
+    held.forEach(ConnectionsIT::awaitEnd);
+  }
+
+  /** Since version 3.3, HAProxy's default limit is 50 reloads. */
+  @Test
+  void keepsAConnectionThroughManyReloads() throws Exception {
+    HaproxyProcess haproxy = start(true, false, State.UP);
+    HeldConnection held = connect(0);
+    // Version 2.6 misses many signals that follow each other closely, which takes minutes.
+    String info = new RuntimeSocket(dir.resolve("s"), Duration.ofSeconds(30)).send("show info");
+    int reloads = info.contains("Version: 2.") ? 2 : 52;
+    for (int i = 0; i < reloads; i++) {
+      assertThat(haproxy.reload()).isTrue();
+    }
+    assertThat(held.isOpen()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void endsAStreamThatBeginsInAnOldProcessAfterTheDrainTimeout(boolean hasMaster) throws Exception {
+    meta = TIMEOUT;
+    mode = HaproxySettings.Mode.HTTP;
+    HaproxyProcess haproxy = start(hasMaster, true, State.UP);
+    String request = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
+    HeldConnection idle = HeldConnection.open(port, request, servers.get(0));
+    open.add(idle);
+    assertThat(idle.respond("HTTP/1.1 204 OK\r\nConnection: close\r\n\r\n")).isTrue();
+    reload(haproxy);
+    apply(State.DRAINED, State.UP);
+    pass(Duration.ofSeconds(30));
+    assertThat(remaining()).isEqualTo(OpenConnections.NONE);
+    assertThat(updater().resumeCloser(null).step().again()).isNotEqualTo(WorkerThread.NEVER);
+
+    idle.client().getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    assertThat(idle.client().getInputStream().readAllBytes()).isEmpty();
+  }
+
+  @Test
   void endsMoreSessionsThanFitIntoOneCommand() throws Exception {
     HaproxyProcess haproxy = start(true, false, State.UP);
     List<HeldConnection> held = new ArrayList<>();
@@ -307,6 +366,7 @@ class ConnectionsIT {
     return HaproxySettings.builder()
         .socket(dir.resolve("s"))
         .slots(slots)
+        .mode(mode)
         .binds(List.of(Bind.parse("shop/db=127.0.0.1:" + port, Optional.empty())))
         .build()
         .at(dir.resolve("cfg"));
@@ -316,8 +376,11 @@ class ConnectionsIT {
   private HaproxyProcess start(boolean hasMaster, boolean hasDaemon, State... states)
       throws Exception {
     snapshot = snapshot(states);
+    // The option keeps idle HTTP clients in an old process.
+    String option = mode == HaproxySettings.Mode.HTTP ? "    option idle-close-on-response\n" : "";
     Path file =
-        Files.writeString(dir.resolve("cfg"), HaproxySnapshots.render(settings(), snapshot));
+        Files.writeString(
+            dir.resolve("cfg"), HaproxySnapshots.render(settings(), snapshot) + option);
     HaproxyProcess haproxy =
         hasMaster
             ? HaproxyProcess.start(file, dir, "-S", dir + "/m,mode,600")
@@ -439,10 +502,9 @@ class ConnectionsIT {
   private void awaitProblems(Problem.Severity... severities) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .untilAsserted(
-            () ->
-                assertThat(monitor.problems())
-                    .extracting(Problem::severity)
-                    .containsExactly(severities));
+        .untilAsserted(() ->
+            assertThat(monitor.problems())
+                .extracting(Problem::severity)
+                .containsExactly(severities));
   }
 }

@@ -308,11 +308,10 @@ class EjectionIT {
     time.addAndGet(Duration.ofMinutes(1).toNanos());
     Awaitility.await()
         .ignoreExceptionsInstanceOf(LiveUpdateException.class)
-        .untilAsserted(
-            () -> {
-              poll();
-              assertThat(problems()).isEmpty();
-            });
+        .untilAsserted(() -> {
+          poll();
+          assertThat(problems()).isEmpty();
+        });
   }
 
   @ParameterizedTest
@@ -529,11 +528,10 @@ class EjectionIT {
     faulty.release();
     assertThat(running.get()).isEqualTo(faulty.host());
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              poll();
-              assertCounts(3 * PER_SECOND + 1, failed);
-            });
+        .untilAsserted(() -> {
+          poll();
+          assertCounts(3 * PER_SECOND + 1, failed);
+        });
   }
 
   private void sendRejectedRequest() throws IOException {
@@ -640,11 +638,13 @@ class EjectionIT {
     reactions.add(
         "problems",
         Duration.ZERO,
+        monitor.problemChanges(),
         () -> problems.add(monitor.problems().stream().map(Problem::code).toList()));
     reactions.add("impaired", Duration.ZERO, () -> impaired.add(monitor.impaired().size()));
     reactions.add(
         "failovers",
         Duration.ZERO,
+        monitor.failoverChanges(),
         () ->
             failovers.add(
                 monitor.failoverProblems(Set.copyOf(snapshot(servers).view().all())).size()));
@@ -654,17 +654,15 @@ class EjectionIT {
       faulty.respondWith(500);
       Awaitility.await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () -> {
-                for (int i = 0; i < PER_SECOND; i++) {
-                  assertThat(TestWebServer.get(port, "/")).isNotNull();
-                }
-                int polls = failovers.size();
-                long unusedDelay = reactions.run();
-                time.addAndGet(Duration.ofSeconds(failovers.size() - polls).toNanos());
-                return problems.contains(List.of(ProblemCode.INSTANCE_OUTLIER))
-                    && impaired.contains(1);
-              });
+          .until(() -> {
+            for (int i = 0; i < PER_SECOND; i++) {
+              assertThat(TestWebServer.get(port, "/")).isNotNull();
+            }
+            int polls = failovers.size();
+            long unusedDelay = reactions.run();
+            time.addAndGet(Duration.ofSeconds(failovers.size() - polls).toNanos());
+            return problems.contains(List.of(ProblemCode.INSTANCE_OUTLIER)) && impaired.contains(1);
+          });
     } finally {
       monitor.stop();
     }

@@ -3,7 +3,10 @@ package io.github.serfhandler.haproxy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.haproxy.HaproxySettings.Mode;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,6 +80,36 @@ class GracefulOptionsTest {
     Files.writeString(dir.resolve("3.old"), "defaults\n retry-on none");
     assertThat(render(renderer("sh", "-c", "haproxy -c -f '" + dir + "' -f {} -f later")))
         .contains(ALL);
+  }
+
+  @Test
+  void liftsTheLimitOnReloadsUnlessTheUserMayHaveSetOne() throws IOException {
+    assertThat(after(DEBIAN)).contains("mworker-max-reloads 2147483647");
+    assertThat(after(DEBIAN + after(DEBIAN))).contains("mworker-max-reloads");
+    assertThat(after("global\n\tmworker-max-reloads\t9\n" + DEBIAN)).doesNotContain("mworker");
+    assertThat(render(renderer())).doesNotContain("mworker");
+  }
+
+  @Test
+  void findsTheDefaultsAfterADoubleDashInAnotherDirectory() throws IOException {
+    Files.writeString(dir.resolve("own.cfg"), DEBIAN);
+    assertThat(render(renderer("haproxy", "-c", "-C", dir.toString(), "--", "own.cfg", "{}")))
+        .contains(ALL);
+  }
+
+  @Test
+  void notesUnknownDefaultsUntilTheyCanBeRead() throws IOException {
+    HaproxyRenderer renderer = renderer("haproxy", "-f", dir + "/own.cfg");
+    FileSpec file = FileSpec.of(dir.resolve("cfg"), renderer).build();
+    ConnectionMonitor monitor = new ConnectionMonitor(Scheduler.SYSTEM, System.getLogger("test"));
+    monitor.start(List.of(file));
+    file.renderer().render(HaproxySnapshots.of(), new Utf8Buffer());
+    assertThat(monitor.problems())
+        .singleElement()
+        .matches(one -> one.isNote() && one.code() == ProblemCode.CONNECTIONS_UNMANAGED);
+    Files.writeString(dir.resolve("own.cfg"), DEBIAN);
+    file.renderer().render(HaproxySnapshots.of(), new Utf8Buffer());
+    assertThat(monitor.problems()).isEmpty();
   }
 
   @Test

@@ -391,10 +391,9 @@ class HaproxyUpdaterIT {
     HaproxySettings hung = HaproxySettings.builder().socket(path).build();
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       server.bind(UnixDomainSocketAddress.of(path));
-      assertThatThrownBy(
-              () ->
-                  new HaproxyUpdater(hung, Duration.ofMillis(50), time::get)
-                      .update(HaproxySnapshots.of()))
+      assertThatThrownBy(() ->
+              new HaproxyUpdater(hung, Duration.ofMillis(50), time::get)
+                  .update(HaproxySnapshots.of()))
           .isInstanceOf(LiveUpdateException.class)
           .hasMessageContaining("within 50 ms");
     }

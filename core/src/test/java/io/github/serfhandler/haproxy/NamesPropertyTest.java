@@ -51,10 +51,9 @@ class NamesPropertyTest {
     List<Bind> binds = new ArrayList<>();
     bound.forEach(service -> binds.add(new Bind(service, "*", 1024 + binds.size())));
     Map<ServiceName, ServiceSettings> services = new HashMap<>();
-    named.forEach(
-        name ->
-            services.put(
-                name, new ServiceSettings(Optional.empty(), Optional.empty(), Optional.empty())));
+    named.forEach(name ->
+        services.put(
+            name, new ServiceSettings(Optional.empty(), Optional.empty(), Optional.empty())));
     HaproxySettings settings = HaproxySettings.builder().binds(binds).services(services).build();
     List<String> sections =
         HaproxySnapshots.render(settings, HaproxySnapshots.of())
@@ -99,10 +98,9 @@ class NamesPropertyTest {
                 : List.of(lines.get(0), "global", "defaults", "global", "backend shop_web"));
     assertThat(lines.stream().filter(line -> line.startsWith("    server ")))
         .hasSize(names.size())
-        .allMatch(
-            line ->
-                line.matches(
-                    "    server [A-Za-z0-9.:_-]+ 10\\.0\\.0\\.[1-5]:80 weight [0-9]{1,3}"
-                        + "( check)?"));
+        .allMatch(line ->
+            line.matches(
+                "    server [A-Za-z0-9.:_-]+ 10\\.0\\.0\\.[1-5]:80 weight [0-9]{1,3}"
+                    + "( check)?"));
   }
 }

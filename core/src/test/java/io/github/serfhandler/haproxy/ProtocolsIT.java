@@ -110,24 +110,23 @@ class ProtocolsIT {
     }
     RuntimeSocket socket = new RuntimeSocket(dir.resolve("s"), Duration.ofSeconds(30));
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              String session =
-                  socket
-                      .send("show sess")
-                      .lines()
-                      .filter(line -> line.contains("be=shop_web"))
-                      .findFirst()
-                      .orElse("");
-              assertThat(
-                      Pattern.compile("re?x=(\\w+)")
-                          .matcher(session)
-                          .results()
-                          .map(one -> one.group(1)))
-                  .as(session)
-                  .isNotEmpty()
-                  .allMatch(timer -> timer.matches(left));
-            });
+        .untilAsserted(() -> {
+          String session =
+              socket
+                  .send("show sess")
+                  .lines()
+                  .filter(line -> line.contains("be=shop_web"))
+                  .findFirst()
+                  .orElse("");
+          assertThat(
+                  Pattern.compile("re?x=(\\w+)")
+                      .matcher(session)
+                      .results()
+                      .map(one -> one.group(1)))
+              .as(session)
+              .isNotEmpty()
+              .allMatch(timer -> timer.matches(left));
+        });
   }
 
   @Test
@@ -137,11 +136,10 @@ class ProtocolsIT {
     for (int own : List.of(port, held.server().getPort())) {
       ProcessBuilder ss = new ProcessBuilder("ss", "-tno", "sport = :" + own);
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThat(ss.start().getInputStream())
-                      .asString(ISO_8859_1)
-                      .containsPattern("keepalive,\\d+sec"));
+          .untilAsserted(() ->
+              assertThat(ss.start().getInputStream())
+                  .asString(ISO_8859_1)
+                  .containsPattern("keepalive,\\d+sec"));
     }
   }
 
@@ -221,11 +219,11 @@ class ProtocolsIT {
   private HeldConnection startCall() throws IOException {
     HeldConnection call = request("");
     call.server().getOutputStream().write(SETTINGS_FRAME.getBytes(ISO_8859_1));
-
-    assertThat(
-            new Scanner(call.server().getInputStream(), ISO_8859_1)
-                .findWithinHorizon(HEADERS_FRAME, 0))
-        .isNotNull();
+    // HAProxy 3.2 begins the call without waiting for the server's settings.
+    if (!call.received().contains(HEADERS_FRAME)) {
+      Scanner frames = new Scanner(call.server().getInputStream(), ISO_8859_1);
+      assertThat(frames.findWithinHorizon(HEADERS_FRAME, 0)).isNotNull();
+    }
     return call;
   }
 
@@ -260,7 +258,9 @@ class ProtocolsIT {
     Files.writeString(dir.resolve("cfg"), HaproxySnapshots.render(settings, snapshot()));
     HaproxyProcess haproxy = HaproxyProcess.start(dir.resolve("cfg"), dir);
     open.add(haproxy);
-    assertThat(haproxy.log()).doesNotContain("WARNING");
+    // HAProxy 3.4 advises root to set user and chroot, which belong in the user's head.
+    assertThat(haproxy.log().lines().filter(line -> !line.contains("HAProxy was started as")))
+        .noneMatch(line -> line.contains("WARNING"));
   }
 
   @CanIgnoreReturnValue

@@ -17,6 +17,11 @@ class RequestCounterTest {
           rejected uploads, either side blamed | 5,0,5,5,1,4 | 0
           more resets than rejections          | 5,3,2,5,5,0 | 3
           rejections and missing responses     | 5,0,3,2,0,0 | 2
+          rejected uploads, aborts repeated    | 5,0,5,5,9,0 | 0
+          broken uploads, aborts repeated      | 5,5,0,3,7,0 | 3
+          resets, one also counted as an abort | 5,2,0,6,1,0 | 3
+          a reset and a broken body            | 5,4,0,3,1,0 | 2
+          broken uploads, one without headers  | 5,4,0,2,2,0 | 2
           """)
   void excusesOnlyTheResetsThatRejectionsExplain(String name, String counters, long errors) {
     String header = "# pxname,svname,stot,hrsp_2xx,hrsp_4xx,eresp,srv_abrt,cli_abrt,mode\n";

@@ -310,15 +310,14 @@ class RequestCountingIT {
   /** Sends the body until HAProxy notices that the server has closed its connection. */
   private void finishUpload(Socket client) throws IOException {
     try (client) {
-      await(
-          () -> {
-            try {
-              client.getOutputStream().write('x');
-              return rows().get(0).open() == 0;
-            } catch (SocketException e) {
-              return true;
-            }
-          });
+      await(() -> {
+        try {
+          client.getOutputStream().write('x');
+          return rows().get(0).open() == 0;
+        } catch (SocketException e) {
+          return true;
+        }
+      });
     }
   }
 

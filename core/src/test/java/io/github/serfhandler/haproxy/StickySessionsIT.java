@@ -52,10 +52,9 @@ class StickySessionsIT {
   void acceptsThousandsOfServersAlthoughTheirHashesCollide() throws IOException {
     Member[] members =
         IntStream.range(0, 4000)
-            .mapToObj(
-                i ->
-                    HaproxySnapshots.alive(
-                        "n" + i, "127.1." + i / 200 + "." + (1 + i % 200), "svc=shop/web:80"))
+            .mapToObj(i ->
+                HaproxySnapshots.alive(
+                    "n" + i, "127.1." + i / 200 + "." + (1 + i % 200), "svc=shop/web:80"))
             .toArray(Member[]::new);
 
     assertThat(HaproxyProcess.check(write(members))).doesNotContain("ALERT");
@@ -137,10 +136,9 @@ class StickySessionsIT {
 
   private Member[] members(List<TestWebServer> instances) {
     return instances.stream()
-        .map(
-            site ->
-                HaproxySnapshots.alive(
-                    "n" + sites.indexOf(site), site.host(), "svc=shop/web:" + site.port()))
+        .map(site ->
+            HaproxySnapshots.alive(
+                "n" + sites.indexOf(site), site.host(), "svc=shop/web:" + site.port()))
         .toArray(Member[]::new);
   }
 

@@ -76,15 +76,14 @@ class HistoryTest {
     history.close();
     List<String> texts = new ArrayList<>();
     await()
-        .untilAsserted(
-            () ->
-                assertThatCode(
-                        () -> {
-                          texts.clear();
-                          saved().forEach(one -> texts.add(one.text()));
-                          assertThat(texts).endsWith("serf-handler stopped");
-                        })
-                    .doesNotThrowAnyException());
+        .untilAsserted(() ->
+            assertThatCode(
+                    () -> {
+                      texts.clear();
+                      saved().forEach(one -> texts.add(one.text()));
+                      assertThat(texts).endsWith("serf-handler stopped");
+                    })
+                .doesNotThrowAnyException());
     return texts.subList(1, texts.size() - 1);
   }
 
@@ -490,11 +489,10 @@ class HistoryTest {
     Snapshot last =
         new Snapshot("web2", Catalog.of(List.of(member("web1", FAILED))), View.EMPTY, Map.of());
     ObservedTask<Snapshot> pass =
-        new ObservedTask<>(
-            () -> {
-              recorder.snapshot(last);
-              return last;
-            });
+        new ObservedTask<>(() -> {
+          recorder.snapshot(last);
+          return last;
+        });
     history.add(Kind.FILE, "", "recovered");
     disk.countDown();
     await().until(() -> history.recent().size() == 2);

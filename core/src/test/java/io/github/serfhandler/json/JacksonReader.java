@@ -1,9 +1,5 @@
 package io.github.serfhandler.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -11,6 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Parses JSON with Jackson, for comparison with our parser. Values are represented as maps, lists,
@@ -32,10 +34,10 @@ final class JacksonReader {
 
   /** Returns the value; empty if the text is not valid JSON. */
   static Optional<Object> read(String text) {
-    try (JsonParser parser = FACTORY.createParser(text)) {
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
       Object value = value(parser, parser.nextToken());
       return parser.nextToken() == null ? Optional.of(value) : Optional.empty();
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       return Optional.empty();
     }
   }
@@ -62,8 +64,8 @@ final class JacksonReader {
         }
         yield elements;
       }
-      case VALUE_STRING -> parser.getText();
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Digits(parser.getText());
+      case VALUE_STRING -> parser.getString();
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Digits(parser.getString());
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
       case VALUE_NULL -> Nothing.NULL;

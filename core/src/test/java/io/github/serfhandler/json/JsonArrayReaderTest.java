@@ -25,7 +25,8 @@ class JsonArrayReaderTest {
       [ {"a": "}\\"{", "b\\\\": [1, {"c": []},], /* } " */ "url": "http://x/*"}, /***/
         {"é": "😀" // }
         }, {},
-      ]""";
+      ]\
+      """;
 
   private static List<JsonValue> read(byte[] bytes, int maxLength) throws IOException {
     JsonArrayReader reader = new JsonArrayReader(new ByteArrayInputStream(bytes), maxLength);

@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -68,6 +70,30 @@ class JsonPropertyTest {
     assertThat(read).isEqualTo(built);
     assertThat(read.canonical()).isEqualTo(built.canonical());
     assertThat(read.sha256()).isEqualTo(built.sha256()).matches("[0-9a-f]{64}");
+  }
+
+  @Property(edgeCases = EdgeCasesMode.NONE)
+  void membersBehaveLikeATreeMap(
+      @ForAll("nameLists") List<String> names, @ForAll("names") String other) {
+    Map<String, JsonValue> written = new LinkedHashMap<>();
+    names.forEach(name -> written.put(name, JsonValue.of(name)));
+    JsonObject object = JsonObject.ofWritten(written);
+    SortedMap<String, JsonValue> expected = new TreeMap<>(written);
+    SortedMap<String, JsonValue> members = object.members();
+    assertThat(members).isEqualTo(expected).hasSameHashCodeAs(expected);
+    assertThat(expected).isEqualTo(members);
+    assertThat(members.keySet()).containsExactlyElementsOf(expected.keySet());
+    assertThat(members.containsKey(other)).isEqualTo(expected.containsKey(other));
+    assertThat(members.headMap(other)).isEqualTo(expected.headMap(other));
+    assertThat(members.tailMap(other)).isEqualTo(expected.tailMap(other));
+    assertThat(members.subMap("", other)).isEqualTo(expected.subMap("", other));
+
+    boolean isSorted = object.order().isEmpty();
+    Map<String, JsonValue> changed = isSorted ? expected : written;
+    changed.put(other, JsonNull.NULL);
+    assertThat(object.with(other, JsonNull.NULL).written()).containsExactlyEntriesOf(changed);
+    changed.remove(other);
+    assertThat(object.without(other).line()).isEqualTo(JsonObject.ofWritten(changed).line());
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)

@@ -42,6 +42,7 @@ class JsonValueTest {
     assertThat(EXAMPLE.required("hosts").asArray()).extracting(JsonValue::asText).contains("b");
     assertThat(EXAMPLE.member("other")).isEmpty();
     assertThat(EXAMPLE.members().firstKey()).isEqualTo("empty");
+    assertThat(EXAMPLE.members().lastKey()).isEqualTo("user");
   }
 
   @ParameterizedTest

@@ -135,10 +135,8 @@ class ChurnIT {
     self.awaitStatus(node, "failed");
     // Serf gossips to a failed member for a while, which would reconnect it.
     await()
-        .until(
-            () ->
-                listOf(self).find(node.name()).isEmpty()
-                    && listOf(web).find(node.name()).isEmpty());
+        .until(() ->
+            listOf(self).find(node.name()).isEmpty() && listOf(web).find(node.name()).isEmpty());
     node.restart();
   }
 

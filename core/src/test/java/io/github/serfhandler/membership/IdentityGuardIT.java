@@ -200,14 +200,9 @@ class IdentityGuardIT {
     KnownNodes known = KnownNodes.NONE.next("web", Catalog.of(both), false, 1);
     List<Member> ephemeral =
         both.stream()
-            .map(
-                one ->
-                    new Member(
-                        one.name(),
-                        one.addr(),
-                        one.port(),
-                        Map.of("ephemeral", "true"),
-                        one.status()))
+            .map(one ->
+                new Member(
+                    one.name(), one.addr(), one.port(), Map.of("ephemeral", "true"), one.status()))
             .toList();
     assertThat(Rejoiner.needsLookup(known, ephemeral)).isTrue();
     assertThat(Rejoiner.needsLookup(known, both)).isFalse();

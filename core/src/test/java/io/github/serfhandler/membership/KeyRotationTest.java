@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.ProgressWait;
-import io.github.serfhandler.cluster.VirtualTime;
+import io.github.serfhandler.testing.VirtualTime;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import java.time.Duration;
@@ -97,10 +97,8 @@ class KeyRotationTest {
   @Test
   void continuesWhileMoreMembersRespond() throws Exception {
     IntStream.range(120, 150)
-        .forEach(
-            count ->
-                agent.once(
-                    "install-key", x -> x.error("incomplete", response(count, 150, Map.of()))));
+        .forEach(count ->
+            agent.once("install-key", x -> x.error("incomplete", response(count, 150, Map.of()))));
     rotation.run();
     assertThat(shown)
         .hasSize(30)

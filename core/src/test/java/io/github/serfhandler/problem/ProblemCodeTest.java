@@ -40,11 +40,8 @@ class ProblemCodeTest {
     assertThat(defined)
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(ProblemCode.values())
-                .map(
-                    code ->
-                        (code == ProblemCode.OTHER ? "any" : code.kind().word())
-                            + " "
-                            + code.word())
+                .map(code ->
+                    (code == ProblemCode.OTHER ? "any" : code.kind().word()) + " " + code.word())
                 .toList());
   }
 }

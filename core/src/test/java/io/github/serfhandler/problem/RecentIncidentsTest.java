@@ -58,7 +58,11 @@ class RecentIncidentsTest {
   void anIncidentWakesTheTaskThatReadsTheProblems() {
     List<Problem> seen = new ArrayList<>();
     Reactions tasks = new Reactions(() -> now, () -> {});
-    tasks.add("problems", Duration.ZERO, () -> seen.addAll(incidents.problems()));
+    tasks.add(
+        "problems",
+        Duration.ZERO,
+        incidents.problemChanges(),
+        () -> seen.addAll(incidents.problems()));
     tasks.run();
     incidents.add(Incident.loss(ProblemCode.EVENTS_LOST, "lost", ""));
     tasks.run();

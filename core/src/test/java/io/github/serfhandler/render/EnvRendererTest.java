@@ -109,25 +109,21 @@ class EnvRendererTest {
     snapshot
         .view()
         .products()
-        .forEach(
-            (product, services) ->
-                services.forEach(
-                    (service, instances) ->
-                        byService.put(
-                            product + "/" + service, variables(product, service, instances))));
+        .forEach((product, services) ->
+            services.forEach((service, instances) ->
+                byService.put(product + "/" + service, variables(product, service, instances))));
     Map<String, Integer> owners = new LinkedHashMap<>();
     byService.values().forEach(all -> all.keySet().forEach(n -> owners.merge(n, 1, Integer::sum)));
     Map<String, String> expected = new LinkedHashMap<>();
     Set<String> expectedOut = new HashSet<>();
-    byService.forEach(
-        (service, variables) -> {
-          if (service.matches("[a-z0-9]+(-[a-z0-9]+)*/[a-z0-9]+(-[a-z0-9]+)*")
-              || variables.keySet().stream().allMatch(name -> owners.getOrDefault(name, 0) == 1)) {
-            expected.putAll(variables);
-          } else {
-            expectedOut.add(service);
-          }
-        });
+    byService.forEach((service, variables) -> {
+      if (service.matches("[a-z0-9]+(-[a-z0-9]+)*/[a-z0-9]+(-[a-z0-9]+)*")
+          || variables.keySet().stream().allMatch(name -> owners.getOrDefault(name, 0) == 1)) {
+        expected.putAll(variables);
+      } else {
+        expectedOut.add(service);
+      }
+    });
     Map<String, String> read = new LinkedHashMap<>();
     List<String> leftOut = new ArrayList<>();
     String text = text(new EnvRenderer(), snapshot);
@@ -161,11 +157,10 @@ class EnvRendererTest {
     return Map.of(
         name,
         instances.stream()
-            .map(
-                instance -> {
-                  String addr = Addresses.text(instance.addr());
-                  return (addr.contains(":") ? "[" + addr + "]" : addr) + ":" + instance.port();
-                })
+            .map(instance -> {
+              String addr = Addresses.text(instance.addr());
+              return (addr.contains(":") ? "[" + addr + "]" : addr) + ":" + instance.port();
+            })
             .collect(Collectors.joining(",")),
         name + "__ADDR",
         Addresses.text(first.addr()),

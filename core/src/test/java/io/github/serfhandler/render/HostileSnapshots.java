@@ -153,13 +153,12 @@ public final class HostileSnapshots implements ArbitrarySupplier<Snapshot> {
                 advice,
                 Arbitraries.maps(Arbitraries.oneOf(Arbitraries.of(TAGS), texts), texts)
                     .ofMaxSize(4))
-            .as(
-                (svc, ofServices, others) -> {
-                  Map<String, String> all = new LinkedHashMap<>(others);
-                  all.putAll(ofServices);
-                  all.put("svc", String.join(",", svc));
-                  return all;
-                });
+            .as((svc, ofServices, others) -> {
+              Map<String, String> all = new LinkedHashMap<>(others);
+              all.putAll(ofServices);
+              all.put("svc", String.join(",", svc));
+              return all;
+            });
     Arbitrary<String> addresses =
         Arbitraries.of("10.0.0.1", "255.255.255.254", "::1", "2001:db8::7", "1:2:3:4:5:6:7:8");
     return Combinators.combine(texts, addresses, tags)

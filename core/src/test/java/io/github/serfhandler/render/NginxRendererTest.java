@@ -169,34 +169,29 @@ class NginxRendererTest {
     snapshot
         .view()
         .products()
-        .forEach(
-            (product, services) ->
-                services.forEach(
-                    (service, instances) ->
-                        expected.put(
-                            Pattern.compile("[A-Z]")
-                                .matcher(new ServiceName(product, service).joined())
-                                .replaceAll(m -> "~" + m.group().toLowerCase(Locale.ROOT)),
-                            instances.stream()
-                                .map(
-                                    instance -> {
-                                      int weight = instance.source().weight();
-                                      String addr = Addresses.text(instance.addr());
-                                      return (addr.contains(":") ? "[" + addr + "]" : addr)
-                                          + ":"
-                                          + instance.port()
-                                          + (weight == 0 ? " down" : " weight=" + weight);
-                                    })
-                                .toList())));
+        .forEach((product, services) ->
+            services.forEach((service, instances) ->
+                expected.put(
+                    Pattern.compile("[A-Z]")
+                        .matcher(new ServiceName(product, service).joined())
+                        .replaceAll(m -> "~" + m.group().toLowerCase(Locale.ROOT)),
+                    instances.stream()
+                        .map(instance -> {
+                          int weight = instance.source().weight();
+                          String addr = Addresses.text(instance.addr());
+                          return (addr.contains(":") ? "[" + addr + "]" : addr)
+                              + ":"
+                              + instance.port()
+                              + (weight == 0 ? " down" : " weight=" + weight);
+                        })
+                        .toList())));
     snapshot
         .view()
         .products()
-        .forEach(
-            (product, services) ->
-                services.forEach(
-                    (service, instances) ->
-                        assertThat(ServiceName.parse(new ServiceName(product, service).caseless()))
-                            .contains(new ServiceName(product, service))));
+        .forEach((product, services) ->
+            services.forEach((service, instances) ->
+                assertThat(ServiceName.parse(new ServiceName(product, service).caseless()))
+                    .contains(new ServiceName(product, service))));
     Map<String, List<String>> read = parse(text(new NginxRenderer(), snapshot));
     assertThat(read).isEqualTo(expected);
   }

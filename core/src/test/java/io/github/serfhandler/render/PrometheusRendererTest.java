@@ -81,9 +81,8 @@ class PrometheusRendererTest {
     View view =
         snapshot(List.of(member("n", MemberStatus.ALIVE, "svc=p/web:80")))
             .view()
-            .with(
-                one ->
-                    new Instance(one.node(), one.addr(), one.port(), one.source().with(metadata)));
+            .with(one ->
+                new Instance(one.node(), one.addr(), one.port(), one.source().with(metadata)));
     List<?> groups = (List<?>) parse(text(new PrometheusRenderer(), Snapshot.of(view)));
     assertThat(((Map<?, ?>) groups.get(0)).get("labels"))
         .isEqualTo(
@@ -168,30 +167,26 @@ class PrometheusRendererTest {
     snapshot
         .view()
         .products()
-        .forEach(
-            (product, services) ->
-                services.forEach(
-                    (service, instances) ->
-                        instances.forEach(
-                            instance -> {
-                              String addr = Addresses.text(instance.addr());
-                              Map<String, Object> labels = new LinkedHashMap<>();
-                              labels.put("product", product);
-                              labels.put("service", service);
-                              labels.put("node", instance.node());
-                              labels.put("__meta_serf_status", "alive");
-                              labels.putAll(
-                                  ofTags(snapshot.node(instance.node()).orElseThrow().tags()));
-                              expected.add(
-                                  Map.of(
-                                      "targets",
-                                      List.of(
-                                          (addr.contains(":") ? "[" + addr + "]" : addr)
-                                              + ":"
-                                              + instance.port()),
-                                      "labels",
-                                      labels));
-                            })));
+        .forEach((product, services) ->
+            services.forEach((service, instances) ->
+                instances.forEach(instance -> {
+                  String addr = Addresses.text(instance.addr());
+                  Map<String, Object> labels = new LinkedHashMap<>();
+                  labels.put("product", product);
+                  labels.put("service", service);
+                  labels.put("node", instance.node());
+                  labels.put("__meta_serf_status", "alive");
+                  labels.putAll(ofTags(snapshot.node(instance.node()).orElseThrow().tags()));
+                  expected.add(
+                      Map.of(
+                          "targets",
+                          List.of(
+                              (addr.contains(":") ? "[" + addr + "]" : addr)
+                                  + ":"
+                                  + instance.port()),
+                          "labels",
+                          labels));
+                })));
     String text = text(new PrometheusRenderer(), snapshot);
     assertThat(parse(text)).isEqualTo(expected);
     // JSON has only these escapes; YAML would accept more.
@@ -203,19 +198,16 @@ class PrometheusRendererTest {
     Map<String, String> sorted = new TreeMap<>(tags);
     sorted
         .keySet()
-        .removeIf(
-            tag ->
-                tag.equals("svc")
-                    || tag.equals("products")
-                    || tag.matches(
-                        "(?s).+\\.service_type|.+\\..*\\.(service_port|weight|check|addr)"));
+        .removeIf(tag ->
+            tag.equals("svc")
+                || tag.equals("products")
+                || tag.matches("(?s).+\\.service_type|.+\\..*\\.(service_port|weight|check|addr)"));
     sorted.forEach((tag, value) -> labels.putIfAbsent(label(tag), value));
-    sorted.forEach(
-        (tag, value) -> {
-          if (label(tag).equals("__meta_serf_tag_" + tag)) {
-            labels.put(label(tag), value);
-          }
-        });
+    sorted.forEach((tag, value) -> {
+      if (label(tag).equals("__meta_serf_tag_" + tag)) {
+        labels.put(label(tag), value);
+      }
+    });
     return labels;
   }
 

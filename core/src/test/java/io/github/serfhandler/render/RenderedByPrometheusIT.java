@@ -103,12 +103,11 @@ class RenderedByPrometheusIT {
     try {
       Awaitility.await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () -> {
-                assertThat(prometheus.isAlive()).as("%s", log).isTrue();
-                assertThat(targets(port).orElse(List.of()))
-                    .containsExactlyInAnyOrderElementsOf(expected);
-              });
+          .untilAsserted(() -> {
+            assertThat(prometheus.isAlive()).as("%s", log).isTrue();
+            assertThat(targets(port).orElse(List.of()))
+                .containsExactlyInAnyOrderElementsOf(expected);
+          });
     } finally {
       prometheus.destroyForcibly().waitFor();
     }
@@ -136,13 +135,12 @@ class RenderedByPrometheusIT {
       // Labels that Prometheus adds itself.
       labels
           .keySet()
-          .removeIf(
-              name ->
-                  name.equals("job")
-                      || name.startsWith("__scrape_")
-                      || name.equals("__scheme__")
-                      || name.equals("__metrics_path__")
-                      || name.equals("__meta_filepath"));
+          .removeIf(name ->
+              name.equals("job")
+                  || name.startsWith("__scrape_")
+                  || name.equals("__scheme__")
+                  || name.equals("__metrics_path__")
+                  || name.equals("__meta_filepath"));
       found.add(labels);
     }
     return Optional.of(found);

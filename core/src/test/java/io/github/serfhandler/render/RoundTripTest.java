@@ -49,32 +49,29 @@ class RoundTripTest {
   private static Map<String, Object> plain(View view, boolean portsAsText) {
     Map<String, Object> products = new LinkedHashMap<>();
     view.products()
-        .forEach(
-            (product, services) -> {
-              Map<String, Object> byService = new LinkedHashMap<>();
-              services.forEach(
-                  (service, instances) -> {
-                    List<Object> list = new ArrayList<>();
-                    for (Instance instance : instances) {
-                      Map<String, Object> map = new LinkedHashMap<>();
-                      map.put("addr", Addresses.text(instance.addr()));
-                      ServiceMetadata registered = instance.source().metadata().labels();
-                      if (!registered.tags().isEmpty()) {
-                        map.put("labels", registered.tags());
-                      }
-                      if (!registered.meta().isEmpty()) {
-                        map.put("meta", registered.meta());
-                      }
-                      map.put("name", instance.node());
-                      map.put(
-                          "port",
-                          portsAsText ? (Object) String.valueOf(instance.port()) : instance.port());
-                      list.add(map);
-                    }
-                    byService.put(service, list);
-                  });
-              products.put(product, byService);
-            });
+        .forEach((product, services) -> {
+          Map<String, Object> byService = new LinkedHashMap<>();
+          services.forEach((service, instances) -> {
+            List<Object> list = new ArrayList<>();
+            for (Instance instance : instances) {
+              Map<String, Object> map = new LinkedHashMap<>();
+              map.put("addr", Addresses.text(instance.addr()));
+              ServiceMetadata registered = instance.source().metadata().labels();
+              if (!registered.tags().isEmpty()) {
+                map.put("labels", registered.tags());
+              }
+              if (!registered.meta().isEmpty()) {
+                map.put("meta", registered.meta());
+              }
+              map.put("name", instance.node());
+              map.put(
+                  "port", portsAsText ? (Object) String.valueOf(instance.port()) : instance.port());
+              list.add(map);
+            }
+            byService.put(service, list);
+          });
+          products.put(product, byService);
+        });
     return products;
   }
 
@@ -151,12 +148,11 @@ class RoundTripTest {
             .as(ServiceMetadata::new);
     Arbitrary<Instance> instances =
         Combinators.combine(nodes, addresses, Arbitraries.integers().between(1, 65_535), registered)
-            .as(
-                (node, addr, port, labels) -> {
-                  Instance one = Fixtures.instance(node, addr, port);
-                  return new Instance(
-                      node, one.addr(), port, one.source().with(new InstanceMetadata(labels)));
-                });
+            .as((node, addr, port, labels) -> {
+              Instance one = Fixtures.instance(node, addr, port);
+              return new Instance(
+                  node, one.addr(), port, one.source().with(new InstanceMetadata(labels)));
+            });
     Arbitrary<SortedMap<String, List<Instance>>> services =
         Arbitraries.maps(names, instances.list().ofMinSize(1).ofMaxSize(4))
             .ofMaxSize(3)

@@ -77,13 +77,12 @@ class BatchPlannerTest {
       assertThat(batch.size()).isBetween(1, before + 1);
       before += batch.size();
       instances(batch)
-          .forEach(
-              (service, taken) -> {
-                long on = batch.stream().filter(p -> p.services().contains(service)).count();
-                assertThat(on == 1 || taken <= all.getOrDefault(service, 0) / 4)
-                    .as("%d of %d instances of %s", taken, all.get(service), service)
-                    .isTrue();
-              });
+          .forEach((service, taken) -> {
+            long on = batch.stream().filter(p -> p.services().contains(service)).count();
+            assertThat(on == 1 || taken <= all.getOrDefault(service, 0) / 4)
+                .as("%d of %d instances of %s", taken, all.get(service), service)
+                .isTrue();
+          });
     }
     assertThat(before).isEqualTo(nodes);
   }

@@ -10,6 +10,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,9 +32,9 @@ class FrozenExperimentMessagesTest {
     return BatchQuery.parse(release.find(BATCH, "query", part).bytes());
   }
 
-  private List<Regression> regressions() {
+  private List<Finding> findings() {
     return release.all(TRAFFIC, "response").stream()
-        .flatMap(frozen -> TrafficReport.parse(frozen.bytes()).regressions().stream())
+        .flatMap(frozen -> TrafficReport.parse(frozen.bytes()).findings().stream())
         .toList();
   }
 
@@ -74,20 +75,20 @@ class FrozenExperimentMessagesTest {
   @Test
   void readsTheControl() {
     assertThat(TrafficQuery.parse(release.find(TRAFFIC, "query", "\"c\":").bytes()).control())
-        .isEqualTo(Aliases.of("m2"));
+        .hasValue(Aliases.of("m2"));
   }
 
   @Test
   void readsRedirectsThatNoOtherInstanceWasComparedWith() {
-    assertThat(regressions())
+    assertThat(findings())
         .filteredOn(one -> one.effect() == Effect.REDIRECTS)
         .isNotEmpty()
-        .allMatch(one -> one.node().equals(Aliases.of("m2")) && !one.isCompared());
+        .allMatch(one -> one.node().equals(Optional.of(Aliases.of("m2"))) && !one.isCompared());
   }
 
   @Test
   void readsAnOutageThatPrecedesTheUpdate() {
-    assertThat(regressions()).anyMatch(Regression::isOutage);
+    assertThat(findings()).anyMatch(one -> one.kind() == Finding.Kind.OUTAGE);
   }
 
   @Test

@@ -74,7 +74,7 @@ class FrozenRolloutMessagesTest {
   void readsARollbackALongContentAndSeveralKeys() {
     assertThat(query(" 0\"").window().isRollback()).isTrue();
     assertThat(query("\"long\"").mustFetchContent()).isTrue();
-    assertThat(query("\"+\"").parts())
+    assertThat(CombinedUpdate.of(query("\"+\"").update()).updates())
         .extracting(part -> part.key().name())
         .containsExactly("set-a", "set-b");
   }

@@ -48,7 +48,7 @@ class FrozenTrafficMessagesTest {
         .containsExactly(
             new RequestReport(
                 "shop/web",
-                new RequestReport.Finding(
+                new RequestReport.NodeState(
                     "m4", RequestReport.State.OUTLIER, new FailureRate(45, 48)),
                 /* seen= */ new FailureRate(45, 48),
                 /* warm= */ new FailureRate(3, 3),

@@ -3,12 +3,15 @@ package io.github.serfhandler.rollout;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
@@ -39,9 +42,10 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testing.RecordingLog;
-import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.testing.VirtualTime;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +54,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,9 +76,8 @@ class NodeRolloutsTest {
 
   @TempDir Path folder;
 
-  private final ManualClock clock = ManualClock.create();
-  private final long start = clock.millis();
-  private final LongSupplier nanos = () -> (clock.millis() - start) * 1_000_000;
+  private final VirtualTime time = new VirtualTime();
+  private final Clock clock = time.clock;
   private final RecordingLog log = new RecordingLog();
   private final LocalServices services = new LocalServices(new Scheduler(clock, System::nanoTime));
   private final List<String> events = new ArrayList<>();
@@ -84,20 +87,18 @@ class NodeRolloutsTest {
   private final KeyWatchers program =
       new KeyWatchers() {
         @Override
-        public void setPaused(boolean isPaused) {
-          events.add(isPaused ? "pause" : "resume");
-        }
-
-        @Override
         public Progress progress(String key) {
           return key.equals("shop/web") ? progressOfWeb : Progress.DONE;
         }
       };
 
   private ManagedFiles files;
-  private Replica replica;
+  private LocalReplica replica;
   private NodeRollouts node;
   private boolean hasRule = true;
+
+  /** How long the program of a validation rule runs. */
+  private Duration ruleTime = Duration.ZERO;
 
   private static Update update(long number) {
     return Update.of(KEY, number, JsonObject.builder().put("port", number).build());
@@ -138,7 +139,7 @@ class NodeRolloutsTest {
             List.of(),
             List.of(),
             program,
-            nanos,
+            time::nanoTime,
             new FileStore(clock, notice -> {}),
             folder,
             log);
@@ -147,21 +148,26 @@ class NodeRolloutsTest {
   }
 
   private void open(Trust trust) throws InterruptedException {
-    ConfigStore store =
-        new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 10, log::add);
+    LocalStore store =
+        new LocalStore(folder, new FileStore(clock, notice -> {}), clock, 10, log::add);
     replica =
-        new Replica(
+        new LocalReplica(
             store,
             trust,
-            update ->
-                update.version().number() == 13 ? Optional.of("/port: type") : Optional.empty());
+            update -> {
+              time.pass(ruleTime);
+              return update.version().number() == 13
+                  ? Optional.of("/port: type")
+                  : Optional.empty();
+            });
     node =
         new NodeRollouts(
-            new Scheduler(clock, nanos),
+            time.scheduler,
             replica,
             new NodeEffects(files, key -> hasRule, services),
             Duration.ofSeconds(10),
             log);
+    node.start();
   }
 
   @AfterEach
@@ -179,7 +185,7 @@ class NodeRolloutsTest {
     report(HealthStatus.CRITICAL);
     node.step();
     assertShows(2);
-    clock.advance(Duration.ofSeconds(40));
+    time.pass(Duration.ofSeconds(40));
   }
 
   private static BatchQuery query(long number, Window window) {
@@ -230,7 +236,7 @@ class NodeRolloutsTest {
         .isEqualTo("the check ttl of shop/web:8080 has not passed yet");
     report(HealthStatus.PASSING);
     node.step();
-    clock.advance(Duration.ofSeconds(5));
+    time.pass(Duration.ofSeconds(5));
     assertThat(send(2, ALL).seconds()).isEqualTo(5);
     replica.apply(update(2), "event");
     node.step();
@@ -238,6 +244,22 @@ class NodeRolloutsTest {
     assertThat(send(2, ALL).reason())
         .isEqualTo("another publisher has published version 2 in the meantime");
     assertShows(2);
+  }
+
+  @Test
+  void rollsBackWhileTheRuleOfAnotherKeyRuns() throws Exception {
+    assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
+    report(HealthStatus.CRITICAL);
+    List<Map<Key, StagedVersion>> meanwhile = new ArrayList<>();
+    time.at(Duration.ofMinutes(5).toNanos(), () -> meanwhile.add(assertDoesNotThrow(this::staged)));
+    ruleTime = Duration.ofMinutes(10);
+    List<Update> others =
+        Stream.of("a", "b")
+            .map(name -> Update.of(new Key("mail", name), 2, JsonObject.EMPTY))
+            .toList();
+    assertThat(sendJointly(others, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
+    assertThat(meanwhile).containsExactly(Map.of());
+    assertShows(1);
   }
 
   private State sendAfter(long base, BatchQuery query) throws InterruptedException {
@@ -292,7 +314,7 @@ class NodeRolloutsTest {
 
   private BatchResponse sendJointly(List<Update> updates, Window window)
       throws InterruptedException {
-    Update joint = new ChangeSet(updates).asUpdate(2);
+    Update joint = new CombinedUpdate(updates).asUpdate(2);
     Optional<JsonObject> content = window.needsContent() ? joint.content() : Optional.empty();
     BatchQuery query =
         new BatchQuery(
@@ -327,7 +349,7 @@ class NodeRolloutsTest {
     node.step();
     report(HealthStatus.PASSING);
     node.step();
-    clock.advance(Duration.ofSeconds(5));
+    time.pass(Duration.ofSeconds(5));
     assertThat(sendJointly(both, ALL).seconds()).isEqualTo(5);
     Update third = Update.of(new Key("shop", "new"), 2, JsonObject.EMPTY);
     List<Update> more = List.of(update(2), other, third);
@@ -337,7 +359,7 @@ class NodeRolloutsTest {
     node.step();
     BatchResponse answer = sendJointly(both, NOBODY);
     assertThat(answer.state()).isEqualTo(State.RETURNED);
-    assertThat(answer.reason()).isEqualTo("db: shop/web:8080 is unhealthy: says CRITICAL" + REMEDY);
+    assertThat(answer.reason()).isEqualTo("shop/web:8080 is unhealthy: says CRITICAL" + REMEDY);
     assertThat(answer.isFaulty()).as("each may work alone").isFalse();
     assertShows(1);
     assertThat(web.file(folder)).hasContent("{\n    \"_version\": 1\n}");
@@ -455,7 +477,7 @@ class NodeRolloutsTest {
         .returns(KEY, RolloutProgress::key)
         .returns(2L, RolloutProgress::version)
         .returns(true, RolloutProgress::isReturn);
-    clock.advance(Duration.ofSeconds(10));
+    time.pass(Duration.ofSeconds(10));
     node.step();
     assertThat(node.progress()).isEmpty();
     sendProgress(2, OTHERS, 20);
@@ -523,12 +545,12 @@ class NodeRolloutsTest {
     assertThat(ask("late")).isEqualTo(State.READY);
     assertThat(ask("early")).isEqualTo(State.BUSY);
     // The update of the other key has not started, because another node rejects it.
-    clock.advance(Rollout.ROUND);
+    time.pass(Rollout.ROUND);
     assertThat(ask("early")).isEqualTo(State.READY);
     assertThat(ask("late")).isEqualTo(State.BUSY);
-    clock.advance(Rollout.ROUND);
+    time.pass(Rollout.ROUND);
     assertThat(ask("late")).isEqualTo(State.BUSY);
-    clock.advance(Rollout.ROUND.multipliedBy(2)); // The update of "early" never started.
+    time.pass(Rollout.ROUND.multipliedBy(2)); // The update of "early" never started.
     assertThat(ask("late")).isEqualTo(State.READY);
   }
 
@@ -552,7 +574,7 @@ class NodeRolloutsTest {
     replica.apply(update(2), Entry.STORE + "etcd");
     sendProgress(3, ALL, 1);
     report(HealthStatus.PASSING);
-    clock.advance(Duration.ofMinutes(3));
+    time.pass(Duration.ofMinutes(3));
     node.step();
     assertThat(node.problems())
         .singleElement()
@@ -564,7 +586,7 @@ class NodeRolloutsTest {
     sendProgress(2, ALL, 1);
     report(HealthStatus.PASSING);
     assertThat(node.problems()).isEmpty();
-    clock.advance(Duration.ofSeconds(10));
+    time.pass(Duration.ofSeconds(10));
     node.step();
     assertThat(node.problems())
         .singleElement()
@@ -573,7 +595,7 @@ class NodeRolloutsTest {
             ProblemCode.ROLLOUT_ORPHANED,
             "shop/db version 2 is staged, but its rolling update has no coordinator",
             "publish it again to resume the update, or abort it: serf-handler config rollback shop db");
-    clock.advance(Duration.ofMinutes(2));
+    time.pass(Duration.ofMinutes(2));
     node.step();
     assertThat(node.problems())
         .singleElement()
@@ -593,8 +615,7 @@ class NodeRolloutsTest {
   @Test
   void aRolledBackVersionIsANoteOnceAllIsHealthyAndEndsWithAnyPublication() throws Exception {
     send(5, ALL);
-    clock.advance(Duration.ofMinutes(3));
-    node.step();
+    time.pass(Duration.ofSeconds(70));
     assertThat(node.problems())
         .singleElement()
         .returns(ProblemCode.ROLLOUT_ROLLED_BACK, Problem::code)
@@ -624,7 +645,7 @@ class NodeRolloutsTest {
     node.close();
     open(Trust.EVERYONE);
     for (int i = 0; i < 6; i++) {
-      clock.advance(Duration.ofSeconds(20));
+      time.pass(Duration.ofSeconds(20));
       assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
       node.step();
     }
@@ -655,7 +676,7 @@ class NodeRolloutsTest {
     assertThat(send(2, NOBODY).isHealthyFor(0)).isFalse();
     assertThat(send(3, Window.STATUS_REQUEST).state()).isEqualTo(State.BUSY);
     assertThat(ask("other")).isEqualTo(State.BUSY);
-    clock.advance(Duration.ofSeconds(1));
+    time.pass(Duration.ofSeconds(1));
     report(HealthStatus.PASSING);
     node.step();
     assertThat(send(2, NOBODY).isHealthyFor(0)).isTrue();
@@ -671,7 +692,7 @@ class NodeRolloutsTest {
     node.step();
     failForTheGracePeriod();
     node.step();
-    clock.advance(Duration.ofMinutes(2));
+    time.pass(Duration.ofMinutes(2));
     node.step();
     assertThat(send(3, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
   }
@@ -683,7 +704,7 @@ class NodeRolloutsTest {
   @Test
   void anotherKeyWaitsAlsoIfNobodyLeadsTheFirst() throws Exception {
     sendProgress(2, ALL, 1);
-    clock.advance(Duration.ofSeconds(30));
+    time.pass(Duration.ofSeconds(30));
     node.step();
     assertThat(ask("other")).isEqualTo(State.BUSY);
   }
@@ -699,7 +720,7 @@ class NodeRolloutsTest {
   void aNodeThatWasDownForLongDoesNotUseItAgain() throws Exception {
     send(2, ALL);
     node.close();
-    clock.advance(Duration.ofMinutes(3));
+    time.pass(Duration.ofMinutes(3));
     open(Trust.EVERYONE);
     assertShows(1);
   }
@@ -707,13 +728,13 @@ class NodeRolloutsTest {
   @Test
   void anotherProcessGoesOn() throws Exception {
     send(2, ALL);
-    clock.advance(Duration.ofSeconds(100));
     node.close();
+    time.pass(Duration.ofSeconds(100));
     open(Trust.EVERYONE);
     node.step();
     assertShows(2);
     assertThat(staged()).containsKey(KEY);
-    clock.advance(Duration.ofSeconds(20));
+    time.pass(Duration.ofSeconds(20));
     node.step();
     assertShows(1);
     node.close();
@@ -746,7 +767,7 @@ class NodeRolloutsTest {
         payload(stage, Optional.of(signer.signBatch(KEY, stage.version(), stage.signedText())));
     assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.FETCHING);
     assertShows(1);
-    clock.advance(Duration.ofSeconds(10));
+    time.pass(Duration.ofSeconds(10));
     assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.LENT);
     assertShows(2);
   }
@@ -764,7 +785,7 @@ class NodeRolloutsTest {
 
     replica.apply(RollbackMarker.of(KEY, update(3).version()), "event");
     for (int i = 0; i < 3; i++) { // Replayed messages do not make the node keep the version.
-      clock.advance(Duration.ofSeconds(40));
+      time.pass(Duration.ofSeconds(40));
       assertThat(send(3, ALL)).isNotNull();
       assertThat(send(3, Window.STATUS_REQUEST)).isNotNull();
     }
@@ -780,7 +801,7 @@ class NodeRolloutsTest {
   void stagesNoChangeSetThatWasRolledBack() throws Exception {
     Update other = Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY);
     List<Update> both = List.of(update(2), other);
-    Update joint = new ChangeSet(both).asUpdate(2);
+    Update joint = new CombinedUpdate(both).asUpdate(2);
     replica.apply(RollbackMarker.of(joint.key(), joint.version()), "event");
     assertThat(sendJointly(both, ALL).state()).isEqualTo(State.RETURNED);
     assertShows(1);
@@ -866,7 +887,7 @@ class NodeRolloutsTest {
     assertShows(2);
     assertThat(problems).hasSize(2);
 
-    clock.advance(Duration.ofMinutes(2));
+    time.pass(Duration.ofMinutes(2));
     node.step();
     assertShows(1);
     assertThat(replica.store().offered()).isEmpty();
@@ -896,7 +917,7 @@ class NodeRolloutsTest {
     open(Trust.EVERYONE);
     node.step();
     assertThat(replica.store().offered()).containsExactly(KEY);
-    clock.advance(Duration.ofMinutes(2));
+    time.pass(Duration.ofMinutes(2));
     node.step();
     assertThat(replica.store().offered()).isEmpty();
   }
@@ -916,7 +937,7 @@ class NodeRolloutsTest {
         .asString()
         .contains("is being rolled back")
         .doesNotContain(";");
-    clock.advance(Duration.ofSeconds(4));
+    time.pass(Duration.ofSeconds(4));
     node.step();
     node.step();
     assertThat(history).hasSize(3).last().asString().contains("version 2 has ended");
@@ -931,14 +952,14 @@ class NodeRolloutsTest {
     node.step();
     String missing = "shop/web has 0 of 1 instances in rotation";
     assertThat(send(2, ALL).reason()).isEqualTo(missing);
-    clock.advance(Duration.ofSeconds(61));
+    time.pass(Duration.ofSeconds(61));
     node.step();
     node.step();
     assertShows(1);
     assertThat(send(2, NOBODY).reason()).isEqualTo(missing + REMEDY);
     assertThat(send(2, NOBODY).isHealthyFor(0)).isFalse();
     assertThat(ask("other")).isEqualTo(State.BUSY);
-    clock.advance(Duration.ofSeconds(61));
+    time.pass(Duration.ofSeconds(61));
     assertThat(ask("other")).isEqualTo(State.READY);
   }
 
@@ -971,24 +992,46 @@ class NodeRolloutsTest {
     return List.of(update(2), Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY));
   }
 
-  @Test
-  void aFailureOfOneKeyRollsBackTheSetInOnePause() throws Exception {
+  private void recordSets() {
     replica.addListener(
-        new Replica.Listener() {
+        new KeyChange.Listener() {
           @Override
           public void changed(Key key, Version version) {
             events.add(key.name());
           }
+
+          @Override
+          public void changedTogether(List<KeyChange> changes) {
+            events.add(String.join(" ", changes.stream().map(one -> one.key().name()).toList()));
+          }
         });
-    sendJointly(twoKeys(), ALL);
-    sendJointly(twoKeys(), ALL);
-    assertThat(events).containsExactly("pause", "db", "web", "resume");
-    events.clear();
+  }
+
+  @Test
+  void stagesADeletionWithItsSetAndRestoresTheKey() throws Exception {
+    List<Update> set = List.of(Update.ofDeletion(KEY, 2), twoKeys().get(1));
+    assertThat(sendJointly(set, ALL).state()).isEqualTo(State.LENT);
+    assertThat(KEY.file(folder)).doesNotExist();
     node.close();
     open(Trust.EVERYONE);
+    assertThat(replica.store().state(KEY).shown()).contains(Version.ofDeletion(2));
+    assertThat(sendJointly(set, NOBODY).state()).isEqualTo(State.RETURNED);
+    assertShows(1);
+    assertThat(new Key("shop", "web").file(folder)).doesNotExist();
+  }
+
+  @Test
+  void aFailureOfOneKeyRollsBackTheSetTogether() throws Exception {
+    recordSets();
+    sendJointly(twoKeys(), ALL);
+    sendJointly(twoKeys(), ALL);
+    assertThat(events).containsExactly("db web");
+    node.close();
+    open(Trust.EVERYONE);
+    recordSets();
     progressOfWeb = Progress.failed("app exited with status 1");
     node.step();
-    assertThat(events).containsExactly("pause", "resume");
+    assertThat(events).containsExactly("db web", "db web");
     assertThat(staged()).isEmpty();
     assertThat(sendJointly(twoKeys(), ALL).isFaulty()).isFalse();
   }
@@ -1007,9 +1050,10 @@ class NodeRolloutsTest {
   @Test
   void keepsNoPartOfASetThatItCannotStage() throws Exception {
     Files.writeString(new Key("shop", "web").file(folder), "foreign");
+    recordSets();
     assertThat(sendJointly(twoKeys(), ALL).state()).isEqualTo(State.REJECTED);
     assertShows(1);
-    assertThat(events).containsExactly("pause", "resume");
+    assertThat(events).isEmpty();
   }
 
   @ParameterizedTest

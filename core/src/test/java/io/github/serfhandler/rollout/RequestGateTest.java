@@ -274,7 +274,7 @@ class RequestGateTest {
 
     start(3, rate);
     balancer.errors = instance -> cluster.tried.isEmpty() ? 0 : errors;
-    assertThat(update().rollout().end()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
+    assertThat(update().rollout().failureKind()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
     assertThat(cluster.tried).hasSize(1).noneMatch(SimulatedNode::isTrying);
   }
 
@@ -290,7 +290,7 @@ class RequestGateTest {
                 : 0;
     Rollout rollout = update().rollout();
     if (isValue) {
-      assertThat(rollout.end()).hasValue(Rollout.FailureKind.FAILED);
+      assertThat(rollout.failureKind()).hasValue(Rollout.FailureKind.FAILED);
       assertThat(cluster.nodes).noneMatch(SimulatedNode::isTrying);
     } else {
       assertThat(rollout.failure()).isEmpty();
@@ -315,7 +315,7 @@ class RequestGateTest {
               .forEach(balancer.outOfRotation::add);
         };
     Rollout rollout = update().rollout();
-    assertThat(rollout.end()).hasValue(Rollout.FailureKind.FAILED);
+    assertThat(rollout.failureKind()).hasValue(Rollout.FailureKind.FAILED);
     assertThat(rollout.failedBatch().map(Rollout.FailedBatch::batch)).hasValue(1);
     assertThat(rolledBack).as("the batch with the clients is first").containsExactly(1, 2);
   }
@@ -343,7 +343,7 @@ class RequestGateTest {
     balancer.errors =
         instance -> balancer.now < end * SECOND ? 1 : isUpdated(instance) ? errors : 0;
     pass(Duration.ofMinutes(1));
-    assertThat(update().rollout().end())
+    assertThat(update().rollout().failureKind())
         .isEqualTo(isPublished ? Optional.empty() : Optional.of(Rollout.FailureKind.INCONCLUSIVE));
     assertThat(cluster.now).isGreaterThan(220 * SECOND);
   }
@@ -354,6 +354,20 @@ class RequestGateTest {
     balancer.errors = instance -> cluster.tried.size() < 3 ? 1 : 0;
     pass(Duration.ofMinutes(1));
     assertThat(update().rollout().failure()).isEmpty();
+  }
+
+  @Test
+  void namesTheSlownessThatARepairExcuses() throws Exception {
+    start(3, 30);
+    balancer.errors = instance -> isUpdated(instance) ? 0 : 0.5;
+    balancer.delaySeconds = 2;
+    balancer.delays = instance -> isUpdated(instance) ? 0.5 : 0;
+    pass(Duration.ofMinutes(1));
+    RolloutCoordinator coordinator = update();
+    assertThat(coordinator.rollout().failure()).isEmpty();
+    assertThat(coordinator.verification().gaps())
+        .contains(
+            "HAProxy saw requests to shop/service0 wait longer than before, but the old version served fewer requests, or next to none");
   }
 
   @Test
@@ -369,7 +383,7 @@ class RequestGateTest {
     start(3, 30);
     balancer.delaySeconds = 500;
     balancer.delays = instance -> cluster.tried.isEmpty() ? 0 : 1;
-    assertThat(update().rollout().end()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
+    assertThat(update().rollout().failureKind()).hasValue(Rollout.FailureKind.INCONCLUSIVE);
   }
 
   /** Only one instance gets requests, until its errors cause a failover to the other zone. */
@@ -446,7 +460,7 @@ class RequestGateTest {
     balancer.errors = instance -> (double) (balancer.now / (100 * SECOND) * 3 % 8) / 10;
     while (cluster.now < Duration.ofDays(1).toNanos()) {
       Rollout rollout = update().rollout();
-      assertThat(rollout.end())
+      assertThat(rollout.failureKind())
           .as("%s", rollout.failure())
           .isNotEqualTo(Optional.of(Rollout.FailureKind.FAILED));
     }
@@ -546,13 +560,10 @@ class RequestGateTest {
         .as("the nodes that fit")
         .hasSizeLessThan(40)
         .containsKeys(current.toArray(String[]::new));
-    last.forEach(
-        (name, node) ->
-            assertThat(node.phase())
-                .isEqualTo(
-                    current.contains(name)
-                        ? RequestQuery.Phase.CURRENT
-                        : RequestQuery.Phase.EARLIER));
+    last.forEach((name, node) ->
+        assertThat(node.phase())
+            .isEqualTo(
+                current.contains(name) ? RequestQuery.Phase.CURRENT : RequestQuery.Phase.EARLIER));
   }
 
   @Test

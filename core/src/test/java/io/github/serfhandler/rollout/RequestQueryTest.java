@@ -7,7 +7,7 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.rollout.RequestQuery.Phase;
 import io.github.serfhandler.rollout.RequestQuery.UpdatedNode;
-import io.github.serfhandler.rollout.RequestReport.Finding;
+import io.github.serfhandler.rollout.RequestReport.NodeState;
 import io.github.serfhandler.rollout.RequestReport.State;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,8 +33,8 @@ class RequestQueryTest {
   void keepsTheWorstOfManyReports() {
     List<RequestReport> reports = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
-      Finding worst =
-          new Finding("web1", i == 500 ? State.OUTLIER : State.NORMAL, new FailureRate(1, 2));
+      NodeState worst =
+          new NodeState("web1", i == 500 ? State.OUTLIER : State.NORMAL, new FailureRate(1, 2));
       reports.add(
           new RequestReport(
               "shop/s" + i,

@@ -40,12 +40,10 @@ class RolloutGoalsTest {
           Goal.EARLY_FAULT_IS_NOT_PUBLISHED,
           Set.of(25L, 181L),
           Goal.EARLY_FAULT_STOPS_AT_CANARY,
-          Set.of(19L, 181L),
-          Goal.LATE_FAULT_IS_NOT_PUBLISHED,
-          Set.of(106L));
+          Set.of(19L, 181L));
 
   /**
-   * The share of all scenarios that miss a goal: 16 of the default seeds, and 60 of 1,000 others.
+   * The share of all scenarios that miss a goal: 15 of the default seeds, and 49 of 1,000 others.
    */
   private static final double KNOWN_MISS_RATE = 0.07;
 

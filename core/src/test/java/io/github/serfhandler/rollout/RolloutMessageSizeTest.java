@@ -9,7 +9,9 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.haproxy.traffic.Aliases;
 import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.rollout.Finding.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -46,7 +48,7 @@ class RolloutMessageSizeTest {
             Collections.nCopies(TrafficQuery.MAX_NODES, Aliases.of("n")),
             AcceptedEffects.parse(
                 List.of(SERVICE + ":stopped", name(0) + "/" + "s".repeat(40) + ":4xx")),
-            Aliases.of("c"));
+            Optional.of(Aliases.of("c")));
     assertThat(query.payload())
         .hasSizeLessThan(Publisher.Limits.DEFAULT.roomInQuery(TrafficQuery.NAME, name(0)));
     assertThat(TrafficQuery.parse(query.payload())).isEqualTo(query);
@@ -55,31 +57,56 @@ class RolloutMessageSizeTest {
   @Test
   void aTrafficReportKeepsTheWorstAndSaysThatItIsIncomplete() {
     FailureRate rate = new FailureRate(100_000_000, 1_000_000_000);
-    List<Regression> regressions = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
     List<RequestReport> services = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
       String node = Aliases.of(name(i));
-      regressions.add(
-          new Regression(SERVICE, node, Effect.ERRORS, i == 700, rate, rate, rate, false));
+      findings.add(
+          new Finding(
+              i == 700 ? Kind.CERTAIN : i % 2 == 0 ? Kind.UNCERTAIN : Kind.EXCUSED,
+              SERVICE,
+              Effect.ERRORS,
+              Optional.of(node),
+              rate,
+              rate,
+              rate,
+              false));
       services.add(
           new RequestReport(
               SERVICE,
-              new RequestReport.Finding(
+              new RequestReport.NodeState(
                   node, i == 800 ? RequestReport.State.OUTLIER : RequestReport.State.NORMAL, rate),
               rate,
               rate,
               rate,
               rate));
     }
-    List<String> idle = regressions.stream().map(Regression::node).toList();
+    List<String> idle = findings.stream().flatMap(one -> one.node().stream()).toList();
     byte[] payload =
-        new TrafficReport(1000, List.of(), rate, regressions, services, idle, true, true).payload();
+        new TrafficReport(1000, List.of(), rate, findings, services, idle, true, true).payload();
     assertThat(payload).hasSizeLessThan(RESPONSE_BYTES);
     TrafficReport report = TrafficReport.parse(payload);
     assertThat(report.isComplete()).isFalse();
-    assertThat(report.regressions()).startsWith(regressions.get(700));
+    assertThat(report.findings()).startsWith(findings.get(700));
     assertThat(report.services()).startsWith(services.get(800));
     assertThat(report.idle()).isEqualTo(idle.subList(0, 20));
+  }
+
+  @Test
+  void excusedFindingsFillOnlyTheRestOfAReportInAFieldThatEarlierReleasesIgnore() {
+    FailureRate rate = new FailureRate(1, 10);
+    Finding excused =
+        new Finding(Kind.EXCUSED, SERVICE, Effect.SLOW, Optional.of("n"), rate, rate, rate, true);
+    List<Finding> findings = new ArrayList<>(Collections.nCopies(100, excused));
+    findings.add(excused.as(Kind.UNCERTAIN));
+    byte[] payload =
+        new TrafficReport(1, List.of(), rate, findings, List.of(), List.of(), true, true).payload();
+    assertThat(payload).hasSizeLessThan(RESPONSE_BYTES);
+    assertThat(JsonValue.parseMessage(payload).asObject().required("worse").asArray().elements())
+        .hasSize(1);
+    TrafficReport report = TrafficReport.parse(payload);
+    assertThat(report.findings()).contains(excused, excused.as(Kind.UNCERTAIN));
+    assertThat(report.isComplete()).isTrue();
   }
 
   @Test

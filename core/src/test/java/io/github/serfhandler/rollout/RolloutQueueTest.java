@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
-import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -51,21 +51,21 @@ class RolloutQueueTest {
   /** A node that watches the source, and retries changes that it cannot publish yet. */
   private final class Follower implements RolloutQueue.Owner {
     final SimulatedHost host;
-    final Replica replica;
+    final LocalReplica replica;
     final RolloutQueue queue;
     final List<String> results = new ArrayList<>();
     private long next;
 
     Follower(String name) {
       host = new SimulatedHost(name, cluster);
-      ConfigStore store =
-          new ConfigStore(
+      LocalStore store =
+          new LocalStore(
               folder.resolve(name),
               new FileStore(Clock.systemUTC(), notice -> {}),
               Clock.systemUTC(),
               2,
               notice -> {});
-      replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+      replica = new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
       queue =
           new RolloutQueue(
               Scheduler.SYSTEM,
@@ -88,7 +88,7 @@ class RolloutQueueTest {
     }
 
     private void finds(Update update, boolean isFirst) {
-      queue.add(update, isFirst, this);
+      queue.add(List.of(update), isFirst, this);
       next = cluster.now;
     }
 
@@ -100,9 +100,11 @@ class RolloutQueueTest {
     }
 
     @Override
-    public void succeeded(Update update) {
-      results.add("published " + update.version().number());
-      cluster.nodes.forEach(node -> node.publish(update.version()));
+    public void succeeded(List<Update> updates) {
+      for (Update update : updates) {
+        results.add("published " + update.version().number());
+        cluster.nodes.forEach(node -> node.publish(update.version()));
+      }
     }
 
     @Override
@@ -354,12 +356,11 @@ class RolloutQueueTest {
             catalog.with(
                 catalog.nodes().stream()
                     .skip(1)
-                    .map(
-                        node -> {
-                          String all = node.tags().getOrDefault("svc", "");
-                          return node.withServicesOf(Map.of("svc", all, "down", all))
-                              .with(service -> service.with(profile));
-                        })
+                    .map(node -> {
+                      String all = node.tags().getOrDefault("svc", "");
+                      return node.withServicesOf(Map.of("svc", all, "down", all))
+                          .with(service -> service.with(profile));
+                    })
                     .toList());
     web1.finds("new");
     runFor(300);
@@ -482,7 +483,7 @@ class RolloutQueueTest {
   void aValueThatAnotherWatcherHasPublishedIsNotRetried() throws Exception {
     Follower web1 = new Follower("web1");
     web1.finds("new");
-    assertThat(web1.replica.applyAll(List.of(update("new")), "gossip").values())
+    assertThat(web1.replica.facade().applyAll(List.of(update("new")), "gossip").values())
         .noneMatch(UpdateResult::isError);
     runFor(10);
     assertThat(web1.results).containsExactly("BUSY ");

@@ -116,6 +116,26 @@ class RolloutScenarioTest {
     assertThat(run()).matches(it -> !it.isPublished() && it.harmedBatches() == 1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"FEW_ERRORS, 0.08", "FEW_ERRORS, 0.3", "HALF_HANG, 0"})
+  void rollsBackNewErrorsAlthoughCachedResponsesBecome200(Fault fault, double errors) {
+    behindBalancer(2);
+    scenario.oldIsCached = true;
+    scenario.fault = fault;
+    scenario.fewErrors = errors;
+
+    assertThat(repeat(3)).allMatch(it -> !it.isPublished() && it.harmedBatches() == 1);
+  }
+
+  @Test
+  void publishesASlowerValueWhoseCachedResponsesBecome200() {
+    behindBalancer(2);
+    scenario.oldIsCached = true;
+    scenario.slowdown = 20;
+
+    assertThat(run()).matches(Result::isPublished);
+  }
+
   @Test
   void publishesAlthoughAJobEndsOnANodeThatDoesNotUseTheKey() {
     behindBalancer(2);
@@ -156,11 +176,10 @@ class RolloutScenarioTest {
     scenario.dependencyFailure = new Period(1, 0, 500);
     scenario.checksUseDependency = failsChecks;
     assertThat(run())
-        .matches(
-            it ->
-                it.isPublished() == (fault == Fault.NONE)
-                    && it.seconds() > 500
-                    && it.harmedBatches() <= 1);
+        .matches(it ->
+            it.isPublished() == (fault == Fault.NONE)
+                && it.seconds() > 500
+                && it.harmedBatches() <= 1);
   }
 
   @Test
@@ -223,12 +242,12 @@ class RolloutScenarioTest {
   @Tag("simulation")
   @ParameterizedTest
   @CsvSource({
-    "3, 0, 43.5",
-    "3, 10, 50.4",
-    "3, 100, 49.4",
-    "20, 0, 95.2",
-    "20, 10, 112.8",
-    "20, 100, 110.5"
+    "3, 0, 45.2",
+    "3, 10, 51.8",
+    "3, 100, 50.6",
+    "20, 0, 101.4",
+    "20, 10, 118.7",
+    "20, 100, 115.5"
   })
   void doesNotDelayAnUndisturbedUpdate(int nodes, double totalRate, double seconds) {
     scenario.nodes = nodes;

@@ -56,8 +56,15 @@ class RolloutTest {
       time = time.plus(Rollout.ROUND);
     }
     assertThat(rollout.failure())
-        .hasValue(loser + " cannot fetch the content yet: connection refused");
+        .hasValue(loser + " does not have the content yet: connection refused");
     return time.toSeconds();
+  }
+
+  @Test
+  void explainsThatAnOlderNodeCannotStageALargeSet() {
+    var answer = new BatchResponse(State.READY, true, 0, -1, "more than 500 keys in one update");
+    assertThat(RolloutFailure.rejection("web2", answer))
+        .startsWith("web2 runs an older serf-handler, which cannot stage");
   }
 
   @Test
@@ -112,7 +119,8 @@ class RolloutTest {
     assertThat(step.expected()).containsExactly("web3");
     rollout.answered("web3", new BatchResponse(State.RETURNED, true, 0, 0, ""), 3);
     assertThat(rollout.step(4).kind()).isEqualTo(Kind.END);
-    assertThat(rollout.end()).hasValue(FailureKind.BUSY); // BUSY makes the publisher retry soon.
+    assertThat(rollout.failureKind())
+        .hasValue(FailureKind.BUSY); // BUSY makes the publisher retry soon.
   }
 
   /** The canary's failure leaves the other node with the last instance, which blocks its batch. */
@@ -191,7 +199,7 @@ class RolloutTest {
     assertThat(rollout.step(0).window()).isEqualTo(Window.STATUS_REQUEST);
     rollout.answered("web3", new BatchResponse(State.LENT, true, 1, 60, ""), 1);
     rollout.answered("web4", new BatchResponse(State.LENT, true, 2, -1, "status 500"), 1);
-    rollout.fail("interrupted");
+    rollout.fail(new RolloutFailure(FailureKind.NOT_NOW, "interrupted"));
     assertThat(rollout.step(2).expected()).containsExactly("web4");
     rollout.answered("web4", new BatchResponse(State.RETURNED, true, 0, -1, ""), 3);
     assertThat(rollout.step(4).expected().contains("web3")).isNotEqualTo(waits);
@@ -210,7 +218,7 @@ class RolloutTest {
       if (rollout.failure().isPresent()) {
         rolledBack.addAll(rollout.current());
       } else if (!rollout.current().isEmpty()) {
-        rollout.fail("interrupted");
+        rollout.fail(new RolloutFailure(FailureKind.NOT_NOW, "interrupted"));
       }
       for (int i = 1; i < 12; i++) {
         rollout.answered("web" + i, READY, now + 1);

@@ -150,6 +150,9 @@ final class Scenario {
 
   Mix changedMix = Mix.PLAIN;
 
+  /** Whether clients get 304 with the old value, and 200 with the new one. */
+  boolean oldIsCached;
+
   /** How long the old value has been broken when the update begins; 0 if it works. */
   int outageSeconds;
 
@@ -389,6 +392,7 @@ final class Scenario {
         dependencyFailure.occurs(),
         "dependency=%s checks=%b in %s"
             .formatted(dependencyErrors, checksUseDependency, dependencyFailure));
+    addIf(text, oldIsCached, "oldIsCached");
     addIf(text, leavesWhenStopped, "leavesWhenStopped");
     addIf(text, departure.occurs(), "departure=" + departure);
     addIf(text, hasEndingJob, "endingJob");

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.discovery.SimulatedDiscovery;
+import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Outcome;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.haproxy.traffic.SimulatedClients.Peak;
 import io.github.serfhandler.rollout.Scenario.Mix;
@@ -101,12 +102,11 @@ final class ServingCluster implements AutoCloseable {
       discoveries.add(
           new SimulatedDiscovery(node.name, zones, folder, cluster.clock, () -> cluster.now));
     }
-    processes.forEach(
-        (service, all) -> {
-          List<SimulatedBalancer> backends =
-              balancers.stream().map(node -> addBackend(node, service)).toList();
-          services.add(new ServiceClients(service, all.size(), backends, scenario, peaks, cluster));
-        });
+    processes.forEach((service, all) -> {
+      List<SimulatedBalancer> backends =
+          balancers.stream().map(node -> addBackend(node, service)).toList();
+      services.add(new ServiceClients(service, all.size(), backends, scenario, peaks, cluster));
+    });
   }
 
   private SimulatedBalancer addBackend(ServingNode node, String service) {
@@ -132,6 +132,14 @@ final class ServingCluster implements AutoCloseable {
     return sharedErrors
         + (isDependencyDown ? scenario.dependencyErrors : 0)
         + (scenario.hasCaller && service.equals(CALLER) ? callerErrors : 0);
+  }
+
+  /** Returns what the old value makes of a request that a correct one gives the usual outcome. */
+  Outcome oldOutcome(Outcome usual, double chance) {
+    if (isOldBroken && chance < scenario.oldErrors) {
+      return Outcome.FAILED;
+    }
+    return scenario.oldIsCached && usual == Outcome.OK ? Outcome.REDIRECT : usual;
   }
 
   boolean failsChecks() {

@@ -7,6 +7,8 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -18,7 +20,6 @@ import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.haproxy.traffic.SimulatedBalancer;
 import io.github.serfhandler.rollout.Scenario.Registration;
 import io.github.serfhandler.schedule.Scheduler;
-import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -38,8 +39,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node with the real {@link LocalServices}, {@link Replica} and {@link NodeRollouts}. Its reload
- * command reports its progress as a watcher of the key, so that no file or program is needed.
+ * A node with the real {@link LocalServices}, {@link LocalReplica} and {@link NodeRollouts}. Its
+ * reload command reports its progress as a watcher of the key, so that no file or program is
+ * needed.
  */
 final class ServingNode extends SimulatedNode {
   /** How long {@code undrain --wait} waits for the application. */
@@ -57,13 +59,10 @@ final class ServingNode extends SimulatedNode {
   private Member member;
   private SimulatedMonitor monitor;
   private NodeRollouts rollouts;
-  Replica replica;
+  LocalReplica replica;
 
   /** Whether the key's file has the new content, with any version number. */
   boolean hasNewValue;
-
-  /** Whether {@link NodeRollouts} has asked for another step. */
-  private boolean isBusy;
 
   private Progress reload = Progress.DONE;
   private long reloadedAt;
@@ -124,21 +123,20 @@ final class ServingNode extends SimulatedNode {
             cluster.clock,
             () -> cluster.now,
             member.tags(),
-            restore.andThen(
-                registry ->
-                    registry.configure(
-                        processes.stream()
-                            .map(SimulatedProcess::definition)
-                            .filter(LocalService::configured)
-                            .toList())));
-    ConfigStore store =
-        new ConfigStore(
+            restore.andThen(registry ->
+                registry.configure(
+                    processes.stream()
+                        .map(SimulatedProcess::definition)
+                        .filter(LocalService::configured)
+                        .toList())));
+    LocalStore store =
+        new LocalStore(
             folder,
             new FileStore(cluster.clock, notice -> {}),
             cluster.clock,
             ConfigStore.DEFAULT_HISTORY,
             notice -> {});
-    replica = new Replica(store, Trust.EVERYONE, update -> Optional.empty());
+    replica = new LocalReplica(store, Trust.EVERYONE, update -> Optional.empty());
     replica.addListener(
         new Replica.Listener() {
           @Override
@@ -151,16 +149,10 @@ final class ServingNode extends SimulatedNode {
     NodeEffects effects = new NodeEffects(files, key -> !services.isEmpty(), monitor.services);
     rollouts =
         uninterrupted(
-            () ->
-                new NodeRollouts(
-                    new Scheduler(cluster.clock, () -> cluster.now),
-                    replica,
-                    effects,
-                    Duration.ZERO,
-                    LOG));
+            () -> new NodeRollouts(cluster.scheduler, replica, effects, Duration.ZERO, LOG));
     rollouts.onChange((key, text) -> cluster.trace.accept(name + " records: " + text));
     replica.rollouts(rollouts);
-    isBusy = true;
+    rollouts.start();
   }
 
   private interface Task<T> {
@@ -215,7 +207,6 @@ final class ServingNode extends SimulatedNode {
   @Override
   Optional<byte[]> respond(BatchQuery query, byte[] payload) {
     byte[] response = uninterrupted(() -> replica.answerBatch(payload, name));
-    isBusy = true;
     if (hasNewValue && cluster.tried.add(this)) {
       lastBatch = query.batch();
       world.onFirstStaging.accept(this);
@@ -263,9 +254,6 @@ final class ServingNode extends SimulatedNode {
     if (reload.equals(RELOADING) && cluster.now > reloadedAt) {
       undrain();
     }
-    if (isBusy) {
-      isBusy = uninterrupted(rollouts::step) != WorkerThread.NEVER;
-    }
   }
 
   /** Ends the reload command, whose result is left to the health gate. */
@@ -288,6 +276,12 @@ final class ServingNode extends SimulatedNode {
     stop();
   }
 
+  @Override
+  void stop() {
+    super.stop();
+    rollouts.close();
+  }
+
   /** Starts only the daemon again. The applications have kept running. */
   @Override
   void start() {
@@ -299,16 +293,15 @@ final class ServingNode extends SimulatedNode {
     backends.forEach(SimulatedBalancer::forget);
     watches = new UpdateWatches();
     LocalServices last = registry();
-    startDaemon(
-        next -> {
-          last.services().stream()
-              .map(ServiceState::service)
-              .filter(one -> !one.configured())
-              .forEach(one -> register(one, next));
-          if (last.drainer().isNodeDrained()) {
-            next.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
-          }
-        });
+    startDaemon(next -> {
+      last.services().stream()
+          .map(ServiceState::service)
+          .filter(one -> !one.configured())
+          .forEach(one -> register(one, next));
+      if (last.drainer().isNodeDrained()) {
+        next.drainer().drain(LocalServices.ALL, "", Owner.OPERATOR);
+      }
+    });
   }
 
   void close() {

@@ -133,9 +133,8 @@ final class SimulatedHost implements RolloutCoordinator.Host {
     Function<SimulatedNode, Optional<byte[]>> responder = responder(request);
     List<SimulatedNode> targets =
         known()
-            .filter(
-                node ->
-                    request.filterNodes().isEmpty() || request.filterNodes().contains(node.name))
+            .filter(node ->
+                request.filterNodes().isEmpty() || request.filterNodes().contains(node.name))
             .toList();
     BiConsumer<String, byte[]> receiver =
         (node, bytes) -> {
@@ -210,13 +209,11 @@ final class SimulatedHost implements RolloutCoordinator.Host {
       return node ->
           Optional.ofNullable(doubts.get(node.name))
               .map(ReachabilityQuery::answer)
-              .map(
-                  response ->
-                      isObserver(node)
-                          ? RequestQuery.markObserver(
-                              response,
-                              legacyBalancer == null ? TrafficQuery.NAME : RequestQuery.NAME)
-                          : response);
+              .map(response ->
+                  isObserver(node)
+                      ? RequestQuery.markObserver(
+                          response, legacyBalancer == null ? TrafficQuery.NAME : RequestQuery.NAME)
+                      : response);
     } else if (request.name().equals(RequestQuery.NAME)) {
       RequestReport report =
           Objects.requireNonNull(legacyBalancer).apply(RequestQuery.parse(payload));

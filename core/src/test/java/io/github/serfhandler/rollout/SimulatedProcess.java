@@ -210,7 +210,7 @@ final class SimulatedProcess implements SimulatedApplication {
   @Override
   public Response respond(long time, double chance, SplittableRandom luck) {
     Outcome usual = usualOutcome(luck);
-    Outcome withOld = world.isOldBroken && chance < scenario.oldErrors ? Outcome.FAILED : usual;
+    Outcome withOld = world.oldOutcome(usual, chance);
     Outcome outcome = hasNewValue ? newOutcome(usual, chance) : withOld;
     long latency = (long) (latency(luck) * SECOND);
     Response response;

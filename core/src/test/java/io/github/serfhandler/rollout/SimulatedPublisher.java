@@ -89,7 +89,7 @@ final class SimulatedPublisher implements RolloutQueue.Owner {
     coordinator.verification().gaps().forEach(gap -> cluster.trace.accept("unverified: " + gap));
     failure = coordinator.rollout().failure().orElse("");
     if (failure.isEmpty()) {
-      succeeded(coordinator.update());
+      succeeded(List.of(coordinator.update()));
     }
   }
 
@@ -97,14 +97,14 @@ final class SimulatedPublisher implements RolloutQueue.Owner {
     try (RolloutQueue queue =
         new RolloutQueue(
             Scheduler.SYSTEM, world.host, options, Duration.ZERO, world.coordinator.replica)) {
-      queue.add(NEW, /* isFirst= */ false, this);
+      queue.add(List.of(NEW), /* isFirst= */ false, this);
       while (!hasEnded && !isKilled) {
         long pause = queue.step();
         if (retry.isPresent()) {
           pass(retry.get());
           retry = Optional.empty();
           attempts++;
-          queue.add(NEW, /* isFirst= */ false, this);
+          queue.add(List.of(NEW), /* isFirst= */ false, this);
         } else if (!hasEnded) {
           pass(Duration.ofNanos(pause));
         }
@@ -113,10 +113,10 @@ final class SimulatedPublisher implements RolloutQueue.Owner {
   }
 
   @Override
-  public void succeeded(Update update) {
+  public void succeeded(List<Update> updates) {
     hasEnded = true;
     failure = "";
-    cluster.publishAtOnce(update.version());
+    cluster.publishAtOnce(updates.get(0).version());
   }
 
   /** Retries after the same pauses as {@code SourceWatcher}. */

@@ -6,18 +6,14 @@ import io.github.serfhandler.config.antientropy.Gossip;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.rollout.Rollout.Kind;
 import io.github.serfhandler.rollout.Rollout.Step;
-import java.time.Clock;
+import io.github.serfhandler.testing.VirtualTime;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -28,7 +24,7 @@ import java.util.function.Predicate;
  * Simulates a cluster during a rolling update of one key, in virtual time and on one thread. The
  * same seed gives the same run.
  */
-final class SimulatedRollout {
+final class SimulatedRollout extends VirtualTime {
   static final Key KEY = new Key("shop", "db");
   static final long SECOND = 1_000_000_000L;
   static final Version OLD = version(12, "old");
@@ -37,22 +33,11 @@ final class SimulatedRollout {
   /** The time that Serf takes to detect a failed node. */
   private static final long DETECTION = 7 * SECOND;
 
-  private record Event(long at, long order, Runnable what) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event other) {
-      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
-    }
-  }
-
   final SplittableRandom random;
   final List<SimulatedNode> nodes = new ArrayList<>();
   private final int services;
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private long order;
 
   Gossip gossip = Gossip.PERFECT;
-  long now;
-  final Clock clock = ((InstantSource) () -> Instant.EPOCH.plusNanos(now)).withZone(ZoneOffset.UTC);
 
   /** How long the application needs to restart. */
   long shortestRestart = 2 * SECOND;
@@ -144,10 +129,6 @@ final class SimulatedRollout {
           }
           tick(node, now + SECOND);
         });
-  }
-
-  void at(long time, Runnable what) {
-    events.add(new Event(time, order++, what));
   }
 
   long restartTime() {
@@ -349,15 +330,6 @@ final class SimulatedRollout {
 
   private boolean reaches(SimulatedNode node) {
     return node.isUp && node.part == publisherPart;
-  }
-
-  void runTo(long end) {
-    while (!events.isEmpty() && events.element().at() <= end) {
-      Event event = events.remove();
-      now = event.at();
-      event.what().run();
-    }
-    now = end;
   }
 
   /** Runs until the condition holds; returns false if it does not within this time. */

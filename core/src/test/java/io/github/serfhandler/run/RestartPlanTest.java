@@ -22,13 +22,12 @@ class RestartPlanTest {
   private static Values values(String value, int... ports) {
     List<Instance> instances =
         IntStream.of(ports)
-            .mapToObj(
-                port ->
-                    new Instance(
-                        "n",
-                        InetAddress.getLoopbackAddress(),
-                        port,
-                        new ServiceRegistration("shop", "db", port)))
+            .mapToObj(port ->
+                new Instance(
+                    "n",
+                    InetAddress.getLoopbackAddress(),
+                    port,
+                    new ServiceRegistration("shop", "db", port)))
             .toList();
     return new Values(Map.of("a", value), new TreeMap<>(Map.of(DB, instances)));
   }

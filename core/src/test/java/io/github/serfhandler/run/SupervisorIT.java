@@ -6,24 +6,27 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.FileTransaction;
+import io.github.serfhandler.files.StagedFile;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.managed.Progress;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -83,12 +86,11 @@ class SupervisorIT {
 
   private void awaitOut(String... lines) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(folder.resolve("out"))
-                    .exists()
-                    .usingCharset(UTF_8)
-                    .hasContent(String.join("\n", lines)));
+        .untilAsserted(() ->
+            assertThat(folder.resolve("out"))
+                .exists()
+                .usingCharset(UTF_8)
+                .hasContent(String.join("\n", lines)));
   }
 
   private void awaitLog(String text) {
@@ -232,24 +234,24 @@ class SupervisorIT {
     assertThat(agent.problems()).isEmpty();
   }
 
-  private void setPaused(boolean isPaused) {
-    String text = new NodeInfo(Map.of(), Set.of(), Set.of(), isPaused).text();
-    var unused =
-        store.write(folder.resolve(StateFile.FOLDER).resolve(NodeInfo.FILE), text.getBytes(UTF_8));
-  }
-
   @Test
   void restartsOnceForKeysThatChangeTogether() throws Exception {
     publish("app", 1, "{\"a\":1}");
     publish("site", 1, "{\"b\":1}");
     var unused = start("echo $a$b >>out; " + WAIT, Optional.empty(), "app", "site");
     awaitOut("11");
-    setPaused(true);
+    // The writer crashes after its first rename.
+    FileTransaction set = new FileTransaction(store, folder);
+    for (String key : List.of("app", "site")) {
+      JsonObject content = JsonObject.builder().put(key.equals("app") ? "a" : "b", 2).build();
+      Update update = Update.of(new Key("shop", key), 2, content);
+      set.write(
+          update.key().file(folder),
+          ByteBuffer.wrap(update.fileBytes()),
+          new StagedFile.Options(FileAccess.AS_IT_IS, false, false, false));
+    }
+    set.commit();
     publish("app", 2, "{\"a\":2}");
-    // The start lasts longer than the quiet period before a restart.
-    await().untilAsserted(() -> assertThat(report()).isNotEmpty().doesNotContain("is starting"));
-    publish("site", 2, "{\"b\":2}");
-    setPaused(false);
     awaitOut("11", "22");
   }
 }

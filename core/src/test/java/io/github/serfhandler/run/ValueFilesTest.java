@@ -40,7 +40,7 @@ class ValueFilesTest {
   private final List<String> log = new ArrayList<>();
 
   @BeforeEach
-  void writeServices() throws IOException {
+  void writeServices() throws Exception {
     Files.writeString(conf.resolve("services.json"), "{}");
   }
 
@@ -66,7 +66,7 @@ class ValueFilesTest {
         conf, store, Stream.of(names).map(KeySelector::parse).toList(), name -> true, log::add);
   }
 
-  private static Map<String, String> variables(ValueFiles files) {
+  private static Map<String, String> variables(ValueFiles files) throws InterruptedException {
     boolean unused = files.refresh();
     return files.values().config();
   }
@@ -92,14 +92,14 @@ class ValueFilesTest {
           {'a': {'x': 1}}           | {'a_x': 2}           | {a_x=2}
           {'a_x': 1, 'a': {'y': 1}} | {'a': {'x': 2}}      | {a_x=2, a_y=1}
           """)
-  void mergesKeysAsTemplatesDo(String base, String override, String expected) {
+  void mergesKeysAsTemplatesDo(String base, String override, String expected) throws Exception {
     publish("shop/app", base);
     publish("shop/site", override);
     assertThat(variables(open("shop/app", "shop/site"))).hasToString(expected);
   }
 
   @Test
-  void whatOneKeyHasReplacedDoesNotReturnWithTheNext() {
+  void whatOneKeyHasReplacedDoesNotReturnWithTheNext() throws Exception {
     publish("shop/a", "{'db': {'host': 'a', 'port': 1}}");
     publish("shop/b", "{'db': null}");
     publish("shop/c", "{'db': {'host': 'c'}}");
@@ -107,7 +107,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void namesTheKeyWhoseOwnFieldsCollide() {
+  void namesTheKeyWhoseOwnFieldsCollide() throws Exception {
     publish("shop/app", "{'a': 1}");
     publish("shop/site", "{'b-c': 1, 'b.c': 2}");
     assertThatThrownBy(() -> variables(open("shop/app", "shop/site")))
@@ -115,7 +115,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void namesTheVariablesOfAFolderAsEnvconsulDoes() {
+  void namesTheVariablesOfAFolderAsEnvconsulDoes() throws Exception {
     for (String name : List.of("mail", "mail/", "mail/db/", "mail2/OTHER", "x/mail/OTHER")) {
       put("dc1", name, "not in the folder");
     }
@@ -139,7 +139,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void laterFoldersAndKeysOverrideEarlierOnes() {
+  void laterFoldersAndKeysOverrideEarlierOnes() throws Exception {
     put("dc1", "common/A", "common");
     put("dc1", "common/B", "common");
     put("dc1", "mail/B", "mail");
@@ -149,7 +149,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void noticesKeysThatAreAddedChangedAndDeleted() throws IOException {
+  void noticesKeysThatAreAddedChangedAndDeleted() throws Exception {
     ValueFiles files = open("mail/");
     assertThatThrownBy(() -> variables(files))
         .isInstanceOf(MissingInputException.class)
@@ -171,7 +171,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void theFolderOfAProductAlsoContainsItsConfiguration() {
+  void theFolderOfAProductAlsoContainsItsConfiguration() throws Exception {
     put("shop", "shop/WORKERS", "4");
     publish("shop/FEATURES", "{'b': 1, 'a': 2}");
     publish("shop/service.web", "{}");
@@ -182,7 +182,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void rejectsAKeyWhoseValueDiffersBetweenProducts() {
+  void rejectsAKeyWhoseValueDiffersBetweenProducts() throws Exception {
     put("blog", "mail/A", "1");
     put("shop", "mail/A", "1");
     assertThat(variables(open("mail/"))).hasToString("{A=1}");
@@ -194,7 +194,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void rejectsAValueThatIsNotText() {
+  void rejectsAValueThatIsNotText() throws Exception {
     write(PlainPair.key("dc1", "mail/A"), new PlainPair("mail/A", new byte[] {-1}, 0).content());
     assertThatThrownBy(() -> variables(open("mail/")))
         .isInstanceOf(RenderException.class)
@@ -202,7 +202,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void anUnreadableFileIsAnErrorOnlyInTheProductOfTheFolder() throws IOException {
+  void anUnreadableFileIsAnErrorOnlyInTheProductOfTheFolder() throws Exception {
     put("dc1", "mail/A", "1");
     put("blog", "blog/A", "1");
     Files.writeString(PlainPair.key("blog", "blog/A").file(conf), "{");
@@ -217,7 +217,7 @@ class ValueFilesTest {
   }
 
   @Test
-  void theReportOfALargeFolderStaysReadable() {
+  void theReportOfALargeFolderStaysReadable() throws Exception {
     String product = "p".repeat(63);
     for (int i = 0; i < 700; i++) {
       put(product, "mail/K" + i, "");
@@ -231,7 +231,7 @@ class ValueFilesTest {
 
   @Test
   @Tag("slow")
-  void limitsTheVariablesOfAllKeysTogether() {
+  void limitsTheVariablesOfAllKeysTogether() throws Exception {
     for (String name : List.of("a", "b")) {
       publish("shop/" + name, "{'" + name.repeat(5000) + "': [" + "0,".repeat(999) + "0]}");
     }

@@ -56,11 +56,10 @@ class FileEventsTest {
   private void expect(List<String> seen, String text) {
     await()
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              tasks.run();
-              assertThat(seen).endsWith(text);
-            });
+        .untilAsserted(() -> {
+          tasks.run();
+          assertThat(seen).endsWith(text);
+        });
   }
 
   @Test
@@ -190,12 +189,11 @@ class FileEventsTest {
   private void writeLogsUntilPolled() {
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              for (int i = 0; i <= FileEvents.MAX_OTHER_WRITES; i++) {
-                write("busy/log" + i % 2, "a request"); // inotify merges equal consecutive events.
-              }
-              return tasks.run() == Duration.ofSeconds(3).toNanos();
-            });
+        .until(() -> {
+          for (int i = 0; i <= FileEvents.MAX_OTHER_WRITES; i++) {
+            write("busy/log" + i % 2, "a request"); // inotify merges equal consecutive events.
+          }
+          return tasks.run() == Duration.ofSeconds(3).toNanos();
+        });
   }
 }

@@ -73,18 +73,17 @@ class ReactionsTest {
             "polled",
             () -> Reactions.pollIn(Duration.ofHours(1)));
     List<Tracked<Integer>> results = new ArrayList<>();
-    inputs.forEach(
-        (name, track) -> {
-          Tracked<Integer> result = new Tracked<>(0);
-          results.add(result);
-          reactions.add(
-              name,
-              Duration.ZERO,
-              () -> {
-                track.run();
-                result.set(seen.size());
-              });
-        });
+    inputs.forEach((name, track) -> {
+      Tracked<Integer> result = new Tracked<>(0);
+      results.add(result);
+      reactions.add(
+          name,
+          Duration.ZERO,
+          () -> {
+            track.run();
+            result.set(seen.size());
+          });
+    });
     after(0);
     seen.add(1);
     after(Reactions.COMPARISON.toMillis());
@@ -131,9 +130,38 @@ class ReactionsTest {
     reactions.add("copy", Duration.ZERO, () -> seen.add(seen.get(0)));
     assertThatThrownBy(() -> after(0))
         .isInstanceOf(ArithmeticException.class)
-        .satisfies(
-            first ->
-                assertThat(first.getSuppressed())
-                    .hasExactlyElementsOfTypes(IndexOutOfBoundsException.class));
+        .satisfies(first ->
+            assertThat(first.getSuppressed())
+                .hasExactlyElementsOfTypes(IndexOutOfBoundsException.class));
+  }
+
+  @Test
+  void aTaskRunsForEachChangeOfAnInputThatItHasSubscribedTo() {
+    Trigger changes = new Trigger();
+    List<Long> times = new ArrayList<>();
+    reactions.add("subscriber", Duration.ZERO, changes, () -> times.add(now));
+    for (now = 0; now < 4; now++) {
+      if (now != 2) {
+        changes.fire();
+      }
+      long unused = reactions.run();
+    }
+    assertThat(times).containsExactly(0L, 1L, 3L);
+  }
+
+  @Test
+  void aTaskThatReadsAnotherInputMustPoll() {
+    Tracked<Boolean> polls = new Tracked<>(true);
+    Runnable work =
+        () -> {
+          if (polls.get()) {
+            Reactions.pollIn(Duration.ofNanos(1));
+          }
+        };
+    reactions.add("careless", Duration.ZERO, Input.NONE, work);
+    assertThat(reactions.run()).isOne();
+    polls.set(false);
+    now++;
+    assertThatThrownBy(reactions::run).hasMessage("the task careless" + Reactions.UNDECLARED);
   }
 }

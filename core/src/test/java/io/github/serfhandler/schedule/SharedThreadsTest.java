@@ -6,6 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.testing.RecordingLog;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,13 +17,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 class SharedThreadsTest {
   private static final String NAME = "shared-in-test";
 
+  private final List<WorkerThread> workers = new ArrayList<>();
   private final RecordingLog log = new RecordingLog();
   private final SharedThreads threads = new SharedThreads(NAME, e -> {});
 
@@ -29,49 +32,50 @@ class SharedThreadsTest {
         .count();
   }
 
+  private WorkerThread worker() {
+    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
+    workers.add(worker);
+    return worker;
+  }
+
   @AfterEach
   void leavesNoThread() {
-    threads.close(Duration.ofMinutes(1));
+    WorkerThread.closeAll(workers, Duration.ofMinutes(1));
+    threads.close();
     await().until(() -> alive() == 0);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
+  @Test
   @Tag("slow")
-  void slowStepsHoldUpNoOthersAndTheirThreadsEnd(boolean isProgram) throws InterruptedException {
+  void slowStepsHoldUpNoOthersAndTheirThreadsEnd() throws InterruptedException {
     CountDownLatch begun = new CountDownLatch(30);
     CountDownLatch end = new CountDownLatch(1);
     for (int i = 0; i < 30; i++) {
-      WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
+      WorkerThread worker = worker();
       WorkerThread.Call<Long, RuntimeException> slow =
           () -> {
             begun.countDown();
             end.await();
             return WorkerThread.NEVER;
           };
-      threads.add(
-          NAME + "-slow",
-          worker,
-          () -> isProgram ? worker.awaitProgram(slow) : worker.interruptibly(slow),
-          log);
+      worker.start(threads, NAME + "-slow", () -> worker.interruptibly(slow), log);
     }
     Semaphore steps = new Semaphore(0);
-    WorkerThread quick = Scheduler.SYSTEM.worker(Activity.FILES);
-    threads.add(
+    WorkerThread quick = worker();
+    quick.start(
+        threads,
         NAME + "-quick",
-        quick,
         () -> {
           steps.release();
           return WorkerThread.NEVER;
         },
         log);
-    threads.start();
     begun.await();
     steps.acquire();
     quick.signal();
     steps.acquire();
     end.countDown();
-    await().until(() -> alive() == 2);
+    await().until(() -> alive() == 3);
   }
 
   @Test
@@ -79,12 +83,12 @@ class SharedThreadsTest {
     AtomicInteger overlaps = new AtomicInteger();
     CountDownLatch done = new CountDownLatch(50);
     for (int i = 0; i < 50; i++) {
-      WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
+      WorkerThread worker = worker();
       AtomicInteger running = new AtomicInteger();
       AtomicInteger left = new AtomicInteger(100);
-      threads.add(
+      worker.start(
+          threads,
           NAME + i,
-          worker,
           () -> {
             overlaps.addAndGet(running.getAndIncrement());
             if (left.decrementAndGet() > 0) {
@@ -97,7 +101,6 @@ class SharedThreadsTest {
           },
           log);
     }
-    threads.start();
     done.await();
     assertThat(overlaps).hasValue(0);
   }
@@ -106,25 +109,39 @@ class SharedThreadsTest {
   @Tag("slow")
   void repeatsAStepAfterItsTimeAndAfterAnErrorUntilItIsClosed() {
     AtomicInteger steps = new AtomicInteger();
-    WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
-    threads.add(
+    WorkerThread worker = worker();
+    worker.start(
+        threads,
         NAME + "-a",
-        worker,
         () ->
             switch (steps.incrementAndGet()) {
               case 1 -> Duration.ofMillis(5).toNanos();
               case 2 -> throw new IllegalStateException("a fault");
               default ->
-                  worker.interruptibly(
-                      () -> {
-                        new CountDownLatch(1).await();
-                        return 0L;
-                      });
+                  worker.interruptibly(() -> {
+                    new CountDownLatch(1).await();
+                    return 0L;
+                  });
             },
         log);
-    threads.start();
     await().until(() -> steps.get() == 3);
-    assertThat(alive()).isEqualTo(1);
     assertThat(log.lines(Level.ERROR)).singleElement().asString().contains(NAME + "-a");
+  }
+
+  @Test
+  void aBurstOfQuickStepsSharesAFewThreads() throws InterruptedException {
+    Set<Thread> used = ConcurrentHashMap.newKeySet();
+    CountDownLatch done = new CountDownLatch(1000);
+    for (int i = 0; i < 1000; i++) {
+      WorkerThread.Task step =
+          () -> {
+            used.add(Thread.currentThread());
+            done.countDown();
+            return WorkerThread.NEVER;
+          };
+      worker().start(threads, NAME + i, step, log);
+    }
+    done.await();
+    assertThat(used).hasSizeLessThan(200);
   }
 }

@@ -89,16 +89,15 @@ class WorkerThreadTest {
     WorkerThread worker = Scheduler.SYSTEM.worker(Activity.VERIFY);
     worker.start(
         () ->
-            worker.interruptibly(
-                () -> {
-                  running.countDown();
-                  try {
-                    new CountDownLatch(1).await();
-                  } finally {
-                    ended.set(true);
-                  }
-                  return 0L;
-                }),
+            worker.interruptibly(() -> {
+              running.countDown();
+              try {
+                new CountDownLatch(1).await();
+              } finally {
+                ended.set(true);
+              }
+              return 0L;
+            }),
         LOG);
     running.await();
     worker.close();

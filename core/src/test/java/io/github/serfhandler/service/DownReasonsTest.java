@@ -38,9 +38,8 @@ class DownReasonsTest {
     assertThat(answer).hasSizeLessThanOrEqualTo(800);
     assertThat(JsonValue.parse(new String(answer, UTF_8)).asObject().members())
         .hasSize(18)
-        .allSatisfy(
-            (service, reason) ->
-                assertThat(LegacyReasons.readDown(reason.asText()).code()).isEqualTo(Code.DRAINED));
+        .allSatisfy((service, reason) ->
+            assertThat(LegacyReasons.readDown(reason.asText()).code()).isEqualTo(Code.DRAINED));
   }
 
   @Test

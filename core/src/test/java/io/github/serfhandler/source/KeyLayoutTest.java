@@ -161,13 +161,12 @@ class KeyLayoutTest {
         Combinators.combine(around, Arbitraries.of("/", ":", "@", " ", "//", "/a/", "-/."), around)
             .as((before, mark, after) -> before + mark + after);
     return Combinators.combine(around, between, around, Arbitraries.of(true, false))
-        .as(
-            (head, middle, tail, productFirst) ->
-                KeyLayout.parse(
-                    head
-                        + (productFirst ? "PRODUCT" : "KEY")
-                        + middle
-                        + (productFirst ? "KEY" : "PRODUCT")
-                        + tail));
+        .as((head, middle, tail, productFirst) ->
+            KeyLayout.parse(
+                head
+                    + (productFirst ? "PRODUCT" : "KEY")
+                    + middle
+                    + (productFirst ? "KEY" : "PRODUCT")
+                    + tail));
   }
 }

@@ -2,9 +2,6 @@ package io.github.serfhandler.template;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.config.PublishedConfig;
 import java.io.IOException;
@@ -17,6 +14,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Names and tags with any characters cannot break out of the quotes of a filter. */
 class QuotingPropertyTest {
@@ -53,14 +54,14 @@ class QuotingPropertyTest {
   void jsonParsersReadTheSameText(@ForAll("odd") String name, @ForAll("odd") String tag)
       throws IOException {
     String text = Snapshots.text(json, Snapshots.one(name, tag));
-    try (JsonParser parser = new JsonFactory().createParser(text)) {
+    try (JsonParser parser = new JsonFactory().createParser(ObjectReadContext.empty(), text)) {
       int values = 0;
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
         if (token == JsonToken.VALUE_STRING && "name".equals(parser.currentName())) {
-          assertThat(parser.getText()).isEqualTo(name);
+          assertThat(parser.getString()).isEqualTo(name);
           values++;
         } else if (token == JsonToken.VALUE_STRING && "note".equals(parser.currentName())) {
-          assertThat(parser.getText()).isEqualTo(tag);
+          assertThat(parser.getString()).isEqualTo(tag);
           values++;
         }
       }

@@ -139,10 +139,9 @@ class TemplateErrorsTest {
     for (String tag : new String[] {"include \"%s\"", "import \"%s\" as a", "extends \"%s\""}) {
       Path file = inner.resolve("x.peb");
       Files.writeString(file, "\n{% " + tag.replace("%s", name) + " %}");
-      assertThatThrownBy(
-              () ->
-                  Snapshots.text(
-                      new TemplateRenderer(file, PublishedConfig.none()), Snapshots.cluster()))
+      assertThatThrownBy(() ->
+              Snapshots.text(
+                  new TemplateRenderer(file, PublishedConfig.none()), Snapshots.cluster()))
           .hasMessageStartingWith("cannot render " + file + ": ");
     }
   }
@@ -159,9 +158,8 @@ class TemplateErrorsTest {
     Files.createDirectory(folder.resolve("parts"));
     Path part = folder.resolve("parts/bad.peb");
     Files.writeString(part, "one\n\n{% if %}\n");
-    assertThatThrownBy(
-            () ->
-                Snapshots.text(renderer("{% include \"./parts//bad.peb\" %}"), Snapshots.cluster()))
+    assertThatThrownBy(() ->
+            Snapshots.text(renderer("{% include \"./parts//bad.peb\" %}"), Snapshots.cluster()))
         .hasMessageStartingWith(
             "cannot render " + part + ": line 3: found %} where a value is expected;");
   }
@@ -198,14 +196,13 @@ class TemplateErrorsTest {
       TemplateRenderer renderer =
           new TemplateRenderer(file, PublishedConfig.none(), Duration.ofMillis(300));
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  errors.add(Snapshots.text(renderer, Snapshots.cluster()));
-                } catch (RenderException e) {
-                  errors.add(String.valueOf(e.getMessage()));
-                }
-              });
+          new Thread(() -> {
+            try {
+              errors.add(Snapshots.text(renderer, Snapshots.cluster()));
+            } catch (RenderException e) {
+              errors.add(String.valueOf(e.getMessage()));
+            }
+          });
       thread.start();
       threads.add(thread);
     }

@@ -107,11 +107,10 @@ class TemplateRendererTest {
     TemplateRenderer renderer = new TemplateRenderer(template, config);
     assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageContaining(message)
-        .satisfies(
-            error ->
-                assertThat(error.getMessage())
-                    .doesNotContainIgnoringCase("s3cr3t")
-                    .doesNotContain("db1"));
+        .satisfies(error ->
+            assertThat(error.getMessage())
+                .doesNotContainIgnoringCase("s3cr3t")
+                .doesNotContain("db1"));
   }
 
   @Test
@@ -124,7 +123,8 @@ class TemplateRendererTest {
             folder.resolve("a.peb"),
             """
             {% for i in range(1, 2) %}{% include "part.peb" %}{% endfor %}
-            {%- for i in range(3, 4) %}{% from "lib.peb" import hi %}{{ hi(i) }}{% endfor %}""");
+            {%- for i in range(3, 4) %}{% from "lib.peb" import hi %}{{ hi(i) }}{% endfor %}\
+            """);
     assertThat(
             Snapshots.text(
                 new TemplateRenderer(template, PublishedConfig.none()), Snapshots.cluster()))

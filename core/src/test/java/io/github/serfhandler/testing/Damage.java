@@ -82,11 +82,10 @@ public enum Damage {
       } else {
         assertThat(files(confDir.resolve(StateFile.FOLDER).resolve("damaged")))
             .as(context)
-            .anySatisfy(
-                copy -> {
-                  assertThat(copy).hasBinaryContent(damaged);
-                  assertThat(FileStore.access(copy)).isEqualTo(access);
-                });
+            .anySatisfy(copy -> {
+              assertThat(copy).hasBinaryContent(damaged);
+              assertThat(FileStore.access(copy)).isEqualTo(access);
+            });
       }
       restore(confDir, saved);
     }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.testing;
 
+import io.github.serfhandler.schedule.Locks;
 import java.text.MessageFormat;
 import java.util.List;
 import java.util.ResourceBundle;
@@ -55,6 +56,7 @@ public final class RecordingLog implements System.Logger {
       @Nullable ResourceBundle bundle,
       @Nullable String text,
       @Nullable Throwable thrown) {
+    Locks.checkNoneHeld("log");
     lines.add(level + " " + text + (thrown == null ? "" : " " + thrown));
   }
 
@@ -65,6 +67,7 @@ public final class RecordingLog implements System.Logger {
       @Nullable String format,
       @Nullable Object @Nullable ... values) {
     // As in other loggers, a text without arguments is not a format: braces and quotes are kept.
+    Locks.checkNoneHeld("log");
     boolean plain = values == null || values.length == 0;
     lines.add(
         level + " " + (plain ? format : MessageFormat.format(String.valueOf(format), values)));

@@ -2,6 +2,7 @@ package io.github.serfhandler.testing;
 
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.handler.LocalNode;
@@ -12,8 +13,14 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /** A node with the configuration of the product shop, and without a Serf agent. */
-public record ShopNode(Path confDir, Replica replica, BiConsumer<System.Logger.Level, String> lines)
+public record ShopNode(
+    Path confDir, LocalReplica local, BiConsumer<System.Logger.Level, String> lines)
     implements LocalNode {
+  @Override
+  public Replica replica() {
+    return local.facade();
+  }
+
   @Override
   public Self self() {
     return Self.of("n1", Map.of());

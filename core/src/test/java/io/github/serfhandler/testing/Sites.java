@@ -74,12 +74,11 @@ public final class Sites {
     SortedMap<String, SortedMap<String, List<Instance>>> products = new TreeMap<>();
     products.put("shop", new TreeMap<>(Map.of("web", all)));
     Set<InetSocketAddress> failing = new HashSet<>();
-    states.forEach(
-        (node, state) -> {
-          if (state.equals("failing")) {
-            failing.add(endpoint(node));
-          }
-        });
+    states.forEach((node, state) -> {
+      if (state.equals("failing")) {
+        failing.add(endpoint(node));
+      }
+    });
     return new Snapshot("lb", catalog, new View(products, view.down(), retained), Map.of())
         .select(Reachability.NONE.withFailing(failing), ZonePreference.NONE);
   }

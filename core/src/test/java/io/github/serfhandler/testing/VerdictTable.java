@@ -53,13 +53,12 @@ public record VerdictTable(
       return Pattern.compile("(?m)^\\| `(\\w+)` \\|.*\\| (yes|no) \\| (yes|no) \\| (yes|no) \\|$")
           .matcher(Files.readString(Path.of("../docs/concepts.md")))
           .results()
-          .map(
-              row ->
-                  new Row(
-                      row.group(1),
-                      row.group(2).equals("yes"),
-                      row.group(3).equals("yes"),
-                      row.group(4).equals("yes")))
+          .map(row ->
+              new Row(
+                  row.group(1),
+                  row.group(2).equals("yes"),
+                  row.group(3).equals("yes"),
+                  row.group(4).equals("yes")))
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

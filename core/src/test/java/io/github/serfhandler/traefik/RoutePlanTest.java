@@ -310,17 +310,16 @@ class RoutePlanTest {
   void findsTheOneConflictAmongThousandsOfCopiesOfAComposeFile() {
     List<Variant> copies =
         IntStream.range(0, 10_000)
-            .mapToObj(
-                i ->
-                    container(
-                        "site" + i,
-                        "nginx site" + i + "/web",
-                        "routers.web.rule=Host(`site" + i + "`)",
-                        "routers.admin.rule=Host(`site" + i + "`) && PathPrefix(`/admin`)",
-                        "routers.admin.middlewares=m",
-                        "routers.acme.rule=PathPrefix(`/.well-known`)",
-                        PASSWORD + "a",
-                        SERVICE))
+            .mapToObj(i ->
+                container(
+                    "site" + i,
+                    "nginx site" + i + "/web",
+                    "routers.web.rule=Host(`site" + i + "`)",
+                    "routers.admin.rule=Host(`site" + i + "`) && PathPrefix(`/admin`)",
+                    "routers.admin.middlewares=m",
+                    "routers.acme.rule=PathPrefix(`/.well-known`)",
+                    PASSWORD + "a",
+                    SERVICE))
             .toList();
     Variant open = container("open", "nginx", "routers.admin.rule=Host(`site7`)");
 
@@ -336,13 +335,12 @@ class RoutePlanTest {
   void reportsEachRouterThatSharesItsRuleWithRoutersOfOtherNames() {
     List<Variant> sites =
         IntStream.range(0, 4)
-            .mapToObj(
-                i ->
-                    container(
-                        "site" + i,
-                        "nginx",
-                        "routers.r" + i + ".rule=Host(`blog`)",
-                        "services.s" + i + ".loadbalancer.server.port=80"))
+            .mapToObj(i ->
+                container(
+                    "site" + i,
+                    "nginx",
+                    "routers.r" + i + ".rule=Host(`blog`)",
+                    "services.s" + i + ".loadbalancer.server.port=80"))
             .toList();
 
     RoutePlan plan = new RoutePlan(all);

@@ -15,7 +15,8 @@ class RouteProblemsTest {
     RouteProblems routes = new RouteProblems(/* isJoined= */ false);
     AtomicInteger wakes = new AtomicInteger();
     Reactions reactions = new Reactions(() -> 0, wakes::incrementAndGet);
-    reactions.add("routes", Duration.ZERO, () -> assertThat(routes.get()).isEmpty());
+    reactions.add(
+        "routes", Duration.ZERO, routes.problemChanges(), () -> assertThat(routes.get()).isEmpty());
     assertThat(reactions.run()).isEqualTo(Reactions.COMPARISON.toNanos());
     routes.read(Snapshot.of(View.EMPTY));
     assertThat(wakes).hasValue(1);

@@ -98,11 +98,10 @@ class RuleParserTest {
     for (Sample one : SAMPLES) {
       assertThat(SAMPLES)
           .as(one.text())
-          .filteredOn(
-              other ->
-                  one.protocol().equals(other.protocol())
-                      && one.matched().and(other.matched()).signum() > 0
-                      && !mayOverlap(one.rule(), other.rule()))
+          .filteredOn(other ->
+              one.protocol().equals(other.protocol())
+                  && one.matched().and(other.matched()).signum() > 0
+                  && !mayOverlap(one.rule(), other.rule()))
           .map(Sample::text)
           .isEmpty();
     }
@@ -121,6 +120,7 @@ class RuleParserTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '#',
+      commentCharacter = '%',
       textBlock =
           """
           Host(`a.test`) && !Host(`b.test`)           # Host(`b.test`)

@@ -61,13 +61,12 @@ class AddressesTest {
     Arbitrary<Byte> bytes = Arbitraries.of((byte) 0, (byte) 0, (byte) 0, (byte) 1, (byte) 0xfe);
     return Arbitraries.of(4, 16)
         .flatMap(size -> bytes.array(byte[].class).ofSize(size))
-        .map(
-            array -> {
-              try {
-                return InetAddress.getByAddress(array);
-              } catch (UnknownHostException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        .map(array -> {
+          try {
+            return InetAddress.getByAddress(array);
+          } catch (UnknownHostException e) {
+            throw new IllegalStateException(e);
+          }
+        });
   }
 }

@@ -3,6 +3,8 @@ package io.github.serfhandler.util;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
@@ -32,6 +34,33 @@ class TimedExchangeTest {
   void singleBytesAreNoProgress() {
     assertThatThrownBy(() -> fetchInParts(1, Duration.ofMillis(400)))
         .isInstanceOf(SocketTimeoutException.class);
+  }
+
+  @Test
+  void anEndlessResponseFails() throws Exception {
+    try (ServerSocketChannel server = ServerSocketChannel.open()) {
+      server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      new Thread(() -> sendEndlessly(server)).start();
+      assertThatThrownBy(() ->
+              TimedExchange.run(
+                  server.getLocalAddress(),
+                  null,
+                  new byte[0],
+                  Duration.ofMinutes(1),
+                  in -> in.transferTo(OutputStream.nullOutputStream())))
+          .hasMessageContaining("128 MiB");
+    }
+  }
+
+  private static void sendEndlessly(ServerSocketChannel server) {
+    ByteBuffer part = ByteBuffer.allocate(1 << 20);
+    try (SocketChannel client = server.accept()) {
+      while (client.isOpen()) {
+        int unused = client.write(part.clear());
+      }
+    } catch (IOException e) {
+      // The client has given up.
+    }
   }
 
   /** Fetches from a server that sends ten parts per second. */

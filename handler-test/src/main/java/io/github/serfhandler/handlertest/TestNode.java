@@ -1,5 +1,7 @@
 package io.github.serfhandler.handlertest;
 
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberEvent;
 import io.github.serfhandler.client.MemberStatus;
@@ -7,6 +9,8 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.handler.ConfigHandler;
+import io.github.serfhandler.handler.ConsumerHandler;
 import io.github.serfhandler.handler.Handler;
 import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.handler.HandlerProvider;
@@ -197,6 +201,7 @@ public final class TestNode {
     node.beginEvent();
     Self self = node.self();
     List<Handler> handlers = proxy.handlersFor(self.roles());
+    requireProduct(event, handlers);
     List<HandlerCall> calls = new ArrayList<>();
     for (Handler handler : handlers) {
       HandlerCall call = HandlerCall.run(handler, event, node);
@@ -218,6 +223,24 @@ public final class TestNode {
         calls,
         answer.isEmpty() ? Optional.empty() : Optional.of(answer),
         log.subList(before, log.size()));
+  }
+
+  /** A node without a product ignores all services and keys, so that a test would prove nothing. */
+  private void requireProduct(SerfEvent event, List<Handler> handlers) {
+    boolean hasServices =
+        event instanceof MemberEvent
+            && handlers.stream().anyMatch(ConsumerHandler.class::isInstance)
+            && Catalog.of(node.members()).nodes().stream()
+                .anyMatch(member -> !member.services().isEmpty());
+    boolean hasKey =
+        Messages.isPublication(event)
+            && handlers.stream().anyMatch(ConfigHandler.class::isInstance);
+    if ((hasServices || hasKey)
+        && node.subscription().equals(ProductSubscription.of(List.of(), List.of()))) {
+      throw new IllegalStateException(
+          "%s cannot see these %s, because it belongs to no product; add tag(\"products\", \"NAME\")"
+              .formatted(node.self().name(), hasKey ? "keys" : "services"));
+    }
   }
 
   private EventResult deliver(MemberEvent.Type type, MemberStatus status, Member... members) {

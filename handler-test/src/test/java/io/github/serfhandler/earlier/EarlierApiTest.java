@@ -66,6 +66,10 @@ class EarlierApiTest {
   void exposesOnlyWhatHasBeenReviewed() throws IOException, BadBytecode {
     Path file = BUILDS.resolve("api.txt");
     Set<String> now = apiOf("..").listing();
+    assertThat(now)
+        .filteredOn(not(accepted(file)::contains))
+        .as("The API is frozen outside client and handler. Add the member to an internal class.")
+        .allMatch(line -> line.matches("(client|handler)\\..*|problem\\.ProblemCode#[A-Z_]+ .*"));
     if (System.getProperty("regenerate") != null) {
       Files.write(file, now);
     }

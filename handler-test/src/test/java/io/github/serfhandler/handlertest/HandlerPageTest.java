@@ -32,9 +32,9 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 class HandlerPageTest {
   private static final Path PAGE = Path.of("../docs/how-to/write-a-handler.md");
 
-  /** A block whose first line is a comment with its path in a Maven project. */
+  /** A block whose first line is a comment with its path. */
   private static final Pattern FILE =
-      Pattern.compile("(?ms)^```\\w+\n((?://|#) src/\\w+/\\w+/(\\S+)\n.*?)^```");
+      Pattern.compile("(?ms)^```\\w+\n((?://|#) (?:src/\\w+/\\w+|handlers)/(\\S+)\n.*?)^```");
 
   @TempDir static Path project;
 
@@ -64,7 +64,7 @@ class HandlerPageTest {
       LauncherFactory.create()
           .execute(
               LauncherDiscoveryRequestBuilder.request()
-                  .selectors(selectClass(loader.loadClass("DeployHandlerTest")))
+                  .selectors(selectClass(loader.loadClass("HandlersTest")))
                   .build(),
               results);
 

@@ -56,6 +56,20 @@ class TestNodeTest {
   private final TestNode node = TestNode.named("web1").role("web").running("web", handler);
 
   @Test
+  void failsIfTheNodeCannotSeeTheServicesOrKeysOfATest() {
+    TestNode node =
+        TestNode.named("web1")
+            .running("default", new ConsumerHandler())
+            .running("default", new ConfigHandler());
+
+    assertThatThrownBy(
+            () -> node.joins(TestNode.member("db1", "10.0.0.5", "products=shop", "svc=shop/db:1")))
+        .hasMessageContaining("web1 cannot see these services");
+    assertThatThrownBy(() -> node.userEvent("config_updated", "{}"))
+        .hasMessageContaining("web1 cannot see these keys");
+  }
+
+  @Test
   void reportsConfigurationAndRetriesAFailureAtTheNextMemberEvent(@TempDir Path folder) {
     List<String> changes = new ArrayList<>();
     ConfigHandler config =

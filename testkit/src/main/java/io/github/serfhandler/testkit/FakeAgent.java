@@ -47,12 +47,11 @@ public final class FakeAgent implements AutoCloseable {
   private final AtomicInteger accepted = new AtomicInteger();
   private final AtomicInteger refusals = new AtomicInteger();
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "fake-agent-timer");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "fake-agent-timer");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   private volatile @Nullable String authKey;
   private volatile WireFormat format = WireFormat.MODERN;

@@ -97,10 +97,9 @@ final class FakeCluster {
     Pattern byStatus = Pattern.compile("^" + status + "$");
     Pattern byName = Pattern.compile("^" + name + "$");
     return members().stream()
-        .filter(
-            m ->
-                byTag.entrySet().stream()
-                    .allMatch(e -> e.getValue().matcher(tag(m, e.getKey())).find()))
+        .filter(m ->
+            byTag.entrySet().stream()
+                .allMatch(e -> e.getValue().matcher(tag(m, e.getKey())).find()))
         .filter(m -> status.isEmpty() || byStatus.matcher(text(m, "Status")).find())
         .filter(m -> name.isEmpty() || byName.matcher(text(m, "Name")).find())
         .toList();

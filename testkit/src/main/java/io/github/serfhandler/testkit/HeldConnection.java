@@ -9,8 +9,13 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 
-/** Both ends of a TCP connection through a proxy. Confined to one thread. */
-public record HeldConnection(Socket client, Socket server) implements AutoCloseable {
+/**
+ * Both ends of a TCP connection through a proxy. Confined to one thread.
+ *
+ * @param received what the server has read from the connection when accepting it
+ */
+public record HeldConnection(Socket client, Socket server, String received)
+    implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 60_000;
 
   /** Sends a request to a proxy's port on loopback, and accepts it at a server. */
@@ -23,8 +28,9 @@ public record HeldConnection(Socket client, Socket server) implements AutoClosea
     while (true) {
       Socket server = listener.accept();
       server.setSoTimeout(TIMEOUT_MILLIS);
-      if (receives(server)) {
-        return new HeldConnection(client, server);
+      String received = receive(server);
+      if (!received.isEmpty()) {
+        return new HeldConnection(client, server, received);
       }
       server.close(); // This was a health check.
     }
@@ -39,7 +45,7 @@ public record HeldConnection(Socket client, Socket server) implements AutoClosea
   public boolean respond(String text) {
     try {
       server.getOutputStream().write(text.getBytes(ISO_8859_1));
-      return receives(client);
+      return !receive(client).isEmpty();
     } catch (SocketException e) {
       return false;
     } catch (IOException e) {
@@ -47,11 +53,12 @@ public record HeldConnection(Socket client, Socket server) implements AutoClosea
     }
   }
 
-  private static boolean receives(Socket socket) throws IOException {
+  private static String receive(Socket socket) throws IOException {
     try {
-      return socket.getInputStream().read(new byte[4096]) > 0;
+      byte[] bytes = new byte[4096];
+      return new String(bytes, 0, Math.max(0, socket.getInputStream().read(bytes)), ISO_8859_1);
     } catch (SocketException e) {
-      return false;
+      return "";
     }
   }
 

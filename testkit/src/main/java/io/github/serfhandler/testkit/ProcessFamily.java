@@ -44,22 +44,19 @@ public final class ProcessFamily {
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(ChildLog.POLL)
-        .until(
-            () -> {
-              // A member can start another one until it has ended, so a last search follows.
-              boolean hadEnded = killed.stream().allMatch(ProcessFamily::hasEnded);
-              Set<ProcessHandle> found = members();
-              found.removeAll(List.of(spared));
-              // Parents go first, because a server such as nginx replaces a worker that has ended.
-              found.stream()
-                  .collect(
-                      Collectors.groupingBy(
-                          ProcessFamily::depth, TreeMap::new, Collectors.toList()))
-                  .forEach(
-                      (depth, generation) -> generation.forEach(ProcessHandle::destroyForcibly));
-              killed.addAll(found);
-              return hadEnded && found.isEmpty();
-            });
+        .until(() -> {
+          // A member can start another one until it has ended, so a last search follows.
+          boolean hadEnded = killed.stream().allMatch(ProcessFamily::hasEnded);
+          Set<ProcessHandle> found = members();
+          found.removeAll(List.of(spared));
+          // Parents go first, because a server such as nginx replaces a worker that has ended.
+          found.stream()
+              .collect(
+                  Collectors.groupingBy(ProcessFamily::depth, TreeMap::new, Collectors.toList()))
+              .forEach((depth, generation) -> generation.forEach(ProcessHandle::destroyForcibly));
+          killed.addAll(found);
+          return hadEnded && found.isEmpty();
+        });
   }
 
   /** Includes the descendants, because a member may give them another environment. */

@@ -109,11 +109,10 @@ public final class SerfNode {
   /** Sets several tags at run time with one command. */
   public void setTags(Map<String, String> tags) {
     List<String> args = new ArrayList<>();
-    tags.forEach(
-        (key, value) -> {
-          args.add("-set");
-          args.add(key + "=" + value);
-        });
+    tags.forEach((key, value) -> {
+      args.add("-set");
+      args.add(key + "=" + value);
+    });
     tags(args);
   }
 

@@ -115,10 +115,9 @@ class FakeAgentTest {
           "tags",
           MsgpackValues.map("Tags", MsgpackValues.map("c", "3"), "DeleteTags", List.of("a")));
       assertThat(client.ask("stats").get("tags")).isEqualTo(MsgpackValues.map("b", "2", "c", "3"));
-      assertThatThrownBy(
-              () ->
-                  client.must(
-                      "tags", MsgpackValues.map("Tags", MsgpackValues.map("big", "x".repeat(600)))))
+      assertThatThrownBy(() ->
+              client.must(
+                  "tags", MsgpackValues.map("Tags", MsgpackValues.map("big", "x".repeat(600)))))
           .hasMessageContaining("exceeds limit of 512 bytes");
     }
   }

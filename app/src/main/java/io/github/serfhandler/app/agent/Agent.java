@@ -10,6 +10,7 @@ import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.replication.NodeRecords;
@@ -87,9 +88,13 @@ final class Agent implements AutoCloseable {
       }
       Modules.start(context, registry);
       discovery = registry.add(new DiscoveryModule(context, registry, wake));
-      registry.report("internal errors", Duration.ZERO, this::problems);
+      registry.report("internal errors", Duration.ZERO, newErrors, this::problems);
       // This task is the last, so that its first run has the results of all sources.
-      registry.inMemory.add("problems", Duration.ZERO, status::evaluateProblems);
+      registry.inMemory.add(
+          "problems",
+          Duration.ZERO,
+          Input.anyOf(registry.problemChanges(), status.self, state.cluster().problemChanges()),
+          status::evaluateProblems);
       // Each of these three calls replaces the contributions of the previous agent.
       connection.onUserEvent(event -> registry.userEvents.forEach(one -> one.accept(event)));
       state.problems().own("modules", registry::problems);
@@ -98,7 +103,9 @@ final class Agent implements AutoCloseable {
           // The requests to the Serf agent have timeouts, so that task is not watched.
           task -> guarded("members", task),
           task -> guarded("snapshots", watched("snapshots", task)));
-      registry.lifecycle.add(Part.DISCOVERY, evaluation::close);
+      // The next agent's worker takes over the problem list.
+      registry.lifecycle.add(
+          Part.DISCOVERY, () -> WorkerThread.closeAll(List.of(evaluation), Duration.ofSeconds(5)));
       evaluation.start(watched("problems", registry.inMemory::run), Daemon.LOG);
       started = true;
     } finally {
@@ -153,7 +160,6 @@ final class Agent implements AutoCloseable {
   }
 
   private List<Problem> problems() {
-    newErrors.track();
     return errors.isEmpty() ? List.of() : List.of(STALLED);
   }
 

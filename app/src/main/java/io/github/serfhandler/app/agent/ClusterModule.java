@@ -9,7 +9,7 @@ import io.github.serfhandler.cluster.MemberSurvey;
 import io.github.serfhandler.cluster.MemberSurvey.Introduction;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.cluster.status.ConfigFreshness;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.render.ServiceName;
@@ -22,7 +22,7 @@ import java.util.Optional;
  * @param replica empty if this node receives no configuration
  */
 record ClusterModule(
-    Context context, ManagedFiles files, Optional<Replica> replica, PeerMessages peers)
+    Context context, ManagedFiles files, Optional<LocalReplica> replica, PeerMessages peers)
     implements AgentModule {
   @Override
   public void register(Registry registry) {
@@ -44,7 +44,8 @@ record ClusterModule(
     registry.lifecycle.add(Part.CLUSTER, survey::close);
     registry.listen(Stage.CLUSTER, cluster, survey);
     registry.readiness.await(Step.CLUSTER, () -> !cluster.known().awaitsRejoin());
-    registry.inMemory.add("cluster problems", Registry.SPACING, cluster::evaluate);
+    registry.inMemory.add(
+        "cluster problems", Registry.SPACING, cluster.changes(), cluster::evaluate);
     registry.onDisk.add(KnownNodes.FILE, Registry.SPACING, cluster.memory()::writeStatus);
   }
 
@@ -55,7 +56,7 @@ record ClusterModule(
     return context.state().services().size() > 0 ? Introduction.RECORD : Introduction.PROBE;
   }
 
-  private ConfigFreshness freshness(Replica replica) {
+  private ConfigFreshness freshness(LocalReplica replica) {
     ConfigFreshness freshness = new ConfigFreshness(context.scheduler(), replica);
     replica.addListener(freshness);
     return freshness;

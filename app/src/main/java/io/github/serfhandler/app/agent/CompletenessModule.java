@@ -35,7 +35,11 @@ record CompletenessModule(Context context, Supplier<Cause> cause) implements Age
     registry.listen(Stage.COMPLETENESS, missing, required);
     registry.readiness.await(
         Step.CLUSTER, () -> missing.isComplete() || cause.get() == Cause.NOT_REQUESTED);
-    registry.report("missing records", Duration.ZERO, missing::problems);
-    registry.report("required services", context.timing().restartGrace(), required::problems);
+    registry.report("missing records", Duration.ZERO, missing.problemChanges(), missing::problems);
+    registry.report(
+        "required services",
+        context.timing().restartGrace(),
+        required.problemChanges(),
+        required::problems);
   }
 }

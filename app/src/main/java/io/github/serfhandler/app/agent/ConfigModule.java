@@ -9,9 +9,9 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.validation.UnusableKeys;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.sync.ConfigSync;
@@ -23,6 +23,7 @@ import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.service.registry.LocalServices;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps this node's replica of the configuration, and synchronizes it with the other nodes. */
 final class ConfigModule implements AgentModule {
-  final Replica replica;
+  final LocalReplica replica;
 
   /** Empty if {@code config.sync} is off, or if no handler receives configuration. */
   final Optional<ConfigSync> sync;
@@ -60,16 +61,14 @@ final class ConfigModule implements AgentModule {
     boolean isSynchronized =
         settings.value(SettingsTable.CONFIG_SYNC) && receivesConfiguration(proxy, Context::warn);
     sync = isSynchronized ? Optional.of(openSync(peers)) : Optional.empty();
-    sync.ifPresent(
-        running ->
-            Factories.peerSecret(settings)
-                .ifPresent(
-                    secret ->
-                        running.route(
-                            SignatureExchange.PATH,
-                            SignatureExchange.MAX_REQUEST_BYTES,
-                            SignatureExchange.route(
-                                secret, replica, ownPublicKey(), replica::knowsProducts))));
+    sync.ifPresent(running ->
+        Factories.peerSecret(settings)
+            .ifPresent(secret ->
+                running.route(
+                    SignatureExchange.PATH,
+                    SignatureExchange.MAX_REQUEST_BYTES,
+                    SignatureExchange.route(
+                        secret, replica, ownPublicKey(), replica::knowsProducts))));
   }
 
   /** Returns the trusted key with which this daemon signs, if any. */
@@ -114,18 +113,21 @@ final class ConfigModule implements AgentModule {
   @Override
   public void register(Registry registry) {
     List<Problem> invalidKeys = UnusableKeys.tolerate(settings, context.store(), Context::warn);
-    registry.report("unusable keys", Duration.ZERO, () -> invalidKeys);
-    sync.ifPresent(
-        running -> {
-          LocalServices services = context.state().services();
-          services.setOtherTags(running.tags());
-          registry.lifecycle.add(Part.CONFIG_SYNC, () -> services.setOtherTags(Map.of()));
-          registry.lifecycle.add(Part.CONFIG_SYNC, running::close);
-          registry.listen(Stage.CONFIG_SYNC, running);
-          registry.report("configuration", context.timing().retryGrace(), running::problems);
-          registry.metrics.add(running::collect);
-          registry.readiness.await(Step.CLUSTER, () -> hasCaughtUp(running));
-        });
+    registry.report("unusable keys", Duration.ZERO, Input.NONE, () -> invalidKeys);
+    sync.ifPresent(running -> {
+      LocalServices services = context.state().services();
+      services.setOtherTags(running.tags());
+      registry.lifecycle.add(Part.CONFIG_SYNC, () -> services.setOtherTags(Map.of()));
+      registry.lifecycle.add(Part.CONFIG_SYNC, running::close);
+      registry.listen(Stage.CONFIG_SYNC, running);
+      registry.report(
+          "configuration",
+          context.timing().retryGrace(),
+          running.problemChanges(),
+          running::problems);
+      registry.metrics.add(running::collect);
+      registry.readiness.await(Step.CLUSTER, () -> hasCaughtUp(running));
+    });
   }
 
   private boolean hasCaughtUp(ConfigSync running) {

@@ -141,21 +141,28 @@ public final class Daemon {
     List<Problem> memory = List.of(OutOfMemory.problem("serf-handler"));
     reports =
         registry -> {
-          registry.report("log", Duration.ZERO, log::problems);
-          registry.report("watchdog", Duration.ZERO, state.watchdog()::problems);
-          registry.report("reload", Duration.ZERO, settingsProblems::get);
-          registry.report("incidents", Duration.ZERO, incidents::problems);
+          registry.report("log", Duration.ZERO, log.problemChanges(), log::problems);
           registry.report(
-              "memory", Duration.ZERO, () -> OutOfMemory.isRecent(exitedAt) ? memory : List.of());
+              "watchdog",
+              Duration.ZERO,
+              state.watchdog().problemChanges(),
+              state.watchdog()::problems);
+          registry.report("reload", Duration.ZERO, settingsProblems, settingsProblems::get);
+          registry.report(
+              "incidents", Duration.ZERO, incidents.problemChanges(), incidents::problems);
+          registry.report(
+              "memory",
+              Duration.ZERO,
+              OutOfMemory.errors(),
+              () -> OutOfMemory.isRecent(exitedAt) ? memory : List.of());
           // The main loop examines the lock after each step.
           Path lockFile = AgentClient.lockFile(latest.confDir());
           registry.onDisk.add("lock", Registry.SPACING, () -> FileEvents.track(lockFile));
         };
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, error) -> {
-          OutOfMemory.record(error); // There may be no memory for the message.
-          LOG.log(Level.ERROR, "Exception in thread " + thread.getName(), error);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, error) -> {
+      OutOfMemory.record(error); // There may be no memory for the message.
+      LOG.log(Level.ERROR, "Exception in thread " + thread.getName(), error);
+    });
   }
 
   /** Returns the file that tells the next process when this one exited for lack of memory. */

@@ -122,7 +122,8 @@ final class DiscoveryModule implements AgentModule {
     registry.readiness.await(Step.SERF_AGENT, pipeline::isReachable);
     registry.readiness.await(Step.SNAPSHOT, pipeline::flushIfServed);
     selection.start();
-    registry.report("CPU time", context.timing().overloadGrace(), poller::problems);
+    registry.report(
+        "CPU time", context.timing().overloadGrace(), poller.problemChanges(), poller::problems);
     context.connection().onMemberEvent(this::pollSoon);
     if (context.workload().proxy().isPresent()) {
       poller.expectHints();

@@ -22,7 +22,7 @@ record DockerModule(Context context) implements AgentModule {
     if (socket.isPresent() || isJoined) {
       RouteProblems routes = new RouteProblems(isJoined);
       registry.listen(Stage.SERVICES, routes);
-      registry.report("routes", context.timing().conflictGrace(), routes);
+      registry.report("routes", context.timing().conflictGrace(), routes.problemChanges(), routes);
     }
     if (socket.isEmpty()) {
       registrar.deregisterContainers();
@@ -37,6 +37,7 @@ record DockerModule(Context context) implements AgentModule {
             context.stateFile("containers.json"));
     registry.lifecycle.add(Part.CONTAINERS, watcher::close);
     registry.listen(Stage.SERVICES, watcher);
-    registry.report("containers", context.timing().restartGrace(), watcher::problems);
+    registry.report(
+        "containers", context.timing().restartGrace(), watcher.problemChanges(), watcher::problems);
   }
 }

@@ -6,6 +6,7 @@ import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.validation.ChangeCommands;
@@ -53,7 +54,8 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
         });
     registry.listen(Stage.FILES, this);
     registry.readiness.await(Step.FILES, files::areWritten);
-    registry.report("managed files", context.timing().retryGrace(), files::problems);
+    registry.report(
+        "managed files", context.timing().retryGrace(), files.problemChanges(), files::problems);
     registry.reportFromDisk(
         "supervised programs", context.timing().retryGrace(), programs::problems);
     registry.statusFiles.put(ManagedFiles.STATUS_FILE, files::statusText);
@@ -63,7 +65,7 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
   }
 
   /** Applies each change of the configuration, and reports its effects back to the replica. */
-  void subscribeTo(Replica replica) {
+  void subscribeTo(LocalReplica replica) {
     List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
     replica.addListener(commands);
     replica.addListener(this);

@@ -52,11 +52,16 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     registry.lifecycle.add(Part.HANDLERS, handlers::finish, handlers::close);
     registry.listen(Stage.DIAGNOSTICS, this);
     registry.listen(Stage.HANDLERS, handlers);
-    registry.report("handlers", context.timing().retryGrace(), handlers::problems);
+    registry.report(
+        "handlers", context.timing().retryGrace(), handlers.problemChanges(), handlers::problems);
     if (context.settings().value(SettingsTable.CONFIG_SYNC)) {
-      registry.report("configuration handler", Duration.ZERO, handlers::configurationProblems);
+      registry.report(
+          "configuration handler",
+          Duration.ZERO,
+          handlers.problemChanges(),
+          handlers::configurationProblems);
     }
-    registry.report("duplicate handling", Duration.ZERO, duplicateHandling::get);
+    registry.report("duplicate handling", Duration.ZERO, duplicateHandling, duplicateHandling::get);
     registry.metrics.add(handlers::collect);
     registry.onDisk.add("handler retries", Duration.ZERO, handlers::retryCallbacks);
     registry.onDisk.add("handler status", Registry.SPACING, handlers::writeStatus);
@@ -64,11 +69,10 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     // The Serf agent can restart between two polls.
     context
         .connection()
-        .onReconnect(
-            () -> {
-              reached();
-              reconnections.fire();
-            });
+        .onReconnect(() -> {
+          reached();
+          reconnections.fire();
+        });
   }
 
   @Override

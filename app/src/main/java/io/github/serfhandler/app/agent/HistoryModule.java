@@ -2,8 +2,10 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
@@ -13,22 +15,24 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Feeds the history. */
-final class HistoryModule implements AgentModule, SnapshotListener, Replica.Listener {
+final class HistoryModule implements AgentModule, SnapshotListener, KeyChange.Listener {
   private final Context context;
   private final History history;
   private final ChangeRecorder recorder;
   private final LocalStatus work;
-  private final Optional<Replica> replica;
+  private final Optional<LocalReplica> replica;
 
   private PassResult last = PassResult.NONE;
 
-  HistoryModule(NetworkModule network, Optional<Replica> replica) {
+  HistoryModule(NetworkModule network, Optional<LocalReplica> replica) {
     this.context = network.context();
     this.history = context.state().history();
     this.recorder = context.state().recorder();
@@ -40,9 +44,15 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
   public void register(Registry registry) {
     replica.ifPresent(one -> one.addListener(this));
     registry.listen(Stage.METADATA, this);
-    registry.report("history", context.timing().restartGrace(), history::problems);
+    registry.report(
+        "history", context.timing().restartGrace(), history.problemChanges(), history::problems);
     // These tasks have no spacing, because it would merge entries.
-    registry.inMemory.add("history of problems", Duration.ZERO, this::recordProblems);
+    registry.inMemory.add(
+        "history of problems",
+        Duration.ZERO,
+        Input.anyOf(
+            context.state().problems().changes(), context.state().cluster().reach().useChanges()),
+        this::recordProblems);
     registry.onDisk.add(
         "history of reloads",
         Duration.ZERO,
@@ -76,6 +86,16 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
   @Override
   public void changed(Key key, Version version) {
     recorder.stored(replica.orElseThrow().store(), key, version);
+  }
+
+  @Override
+  public void changedTogether(List<KeyChange> changes) {
+    recorder.stored(replica.orElseThrow().store(), changes);
+  }
+
+  @Override
+  public void found(String product, Map<String, KeyState> keys) {
+    recorder.found(replica.orElseThrow().store(), product, keys);
   }
 
   @Override

@@ -1,11 +1,12 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.config.BulkEffects;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.files.managed.Progress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,11 +15,16 @@ import java.util.Set;
 
 /** Describes and awaits the file updates, reloads and commands of a key change. Thread-safe. */
 record KeyEffects(ManagedFiles managed, List<FileSpec> specs, List<Rule> rules)
-    implements Replica.Effects {
+    implements BulkEffects {
 
   @Override
   public String await(Key key, Duration timeout) throws InterruptedException {
     return managed.await(key.toString(), timeout).reason();
+  }
+
+  @Override
+  public Progress progress(List<Key> keys) {
+    return managed.progress(keys.stream().map(Key::toString).toList());
   }
 
   @Override

@@ -48,24 +48,23 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
     MembershipRecorder recorder =
         new MembershipRecorder(context.state().history(), cluster.known());
     Runnable recordNodes = () -> recorder.nodes(cluster.known());
-    registry.inMemory.add("history of members", Registry.SPACING, recordNodes);
+    registry.inMemory.add(
+        "history of members", Registry.SPACING, cluster.memory().changes(), recordNodes);
     registry.lifecycle.add(Part.CLUSTER, recordNodes);
     NamesakeFinder namesakes = namesakeFinder(registry);
     boolean hasPeerPort = sync.filter(running -> !running.tags().isEmpty()).isPresent();
     registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
     Factories.keyringFile(context.settings())
-        .ifPresent(
-            keyring -> {
-              registry.onDisk.add(
-                  "history of keys",
-                  Duration.ZERO,
-                  () -> recorder.key(KeyringState.fingerprint(keyring.current().keys().get(0))));
-              reapEphemeralNodes(keyring, registry);
-              registry.reportFromDisk(
-                  "keyring", context.timing().retryGrace(), keyring::readProblems);
-              registry.reportFromDisk("key rotation", Duration.ZERO, keyring::rotationProblems);
-              sync.ifPresent(peerPort -> admit(keyring, namesakes, recorder, peerPort, registry));
-            });
+        .ifPresent(keyring -> {
+          registry.onDisk.add(
+              "history of keys",
+              Duration.ZERO,
+              () -> recorder.key(KeyringState.fingerprint(keyring.current().keys().get(0))));
+          reapEphemeralNodes(keyring, registry);
+          registry.reportFromDisk("keyring", context.timing().retryGrace(), keyring::readProblems);
+          registry.reportFromDisk("key rotation", Duration.ZERO, keyring::rotationProblems);
+          sync.ifPresent(peerPort -> admit(keyring, namesakes, recorder, peerPort, registry));
+        });
   }
 
   private void reapEphemeralNodes(KeyringFile keyring, Registry registry) {
@@ -80,7 +79,8 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
             log());
     registry.lifecycle.add(Part.CLUSTER, reaper::close);
     registry.listen(Stage.CLUSTER, reaper);
-    registry.report("removals", context.timing().retryGrace(), reaper::problems);
+    registry.report(
+        "removals", context.timing().retryGrace(), reaper.problemChanges(), reaper::problems);
   }
 
   private NamesakeFinder namesakeFinder(Registry registry) {

@@ -10,6 +10,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
 import io.github.serfhandler.config.metadata.PublishedMetadata;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.service.legacy.MetadataPublisher;
 import io.github.serfhandler.service.legacy.MetadataPublisher.Demand;
 import io.github.serfhandler.service.replication.LocalRecord;
@@ -82,7 +83,12 @@ final class MetadataModule implements AgentModule {
           publisher.close();
         });
     registry.listen(Stage.METADATA, publisher);
-    registry.inMemory.add("metadata demand", Duration.ZERO, publisher::checkDemand);
-    registry.report("metadata", context.timing().retryGrace(), publisher::problems);
+    registry.inMemory.add(
+        "metadata demand",
+        Duration.ZERO,
+        Input.anyOf(publisher.demandChanges(), context.state().cluster().memory().changes()),
+        publisher::checkDemand);
+    registry.report(
+        "metadata", context.timing().retryGrace(), publisher.problemChanges(), publisher::problems);
   }
 }

@@ -40,14 +40,13 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
             handlers.handlers::statuses,
             sources::statuses,
             () -> context.state().cluster().rollouts(config.replica.progress())),
-        config.sync.map(
-            sync ->
-                new LocalPublisher(
-                    config.replica,
-                    sync,
-                    config::signed,
-                    handlers.handlers::awaitConfigMessages,
-                    sync::awaitPulls)));
+        config.sync.map(sync ->
+            new LocalPublisher(
+                config.replica,
+                sync,
+                config::signed,
+                handlers.handlers::awaitConfigMessages,
+                sync::awaitPulls)));
   }
 
   static NetworkModule withoutEvents(Context context, FilesModule files) {
@@ -66,13 +65,13 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
     network.apply(context.settings());
     registry.readiness.await(Step.LISTENERS, network::isApplied);
     registry.listen(Stage.NETWORK, network);
-    registry.userEvents.add(
-        event -> {
-          if (!Messages.isInternal(event)) {
-            network.received(event);
-          }
-        });
-    registry.report("listeners", context.timing().retryGrace(), network::problems);
+    registry.userEvents.add(event -> {
+      if (!Messages.isInternal(event)) {
+        network.received(event);
+      }
+    });
+    registry.report(
+        "listeners", context.timing().retryGrace(), network.problemChanges(), network::problems);
     Optional<Path> path = context.settings().get(SettingsTable.METRICS_FILE);
     if (path.isPresent()) {
       MetricsFile file =
@@ -82,7 +81,7 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
               context.store(),
               context.scheduler()::nanoTime,
               Daemon.LOG);
-      registry.report("metrics file", Duration.ZERO, file::problems);
+      registry.report("metrics file", Duration.ZERO, file.problemChanges(), file::problems);
       registry.onDisk.add("metrics", Duration.ZERO, file::update);
     }
   }

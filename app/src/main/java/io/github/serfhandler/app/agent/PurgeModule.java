@@ -1,9 +1,10 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Purges;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
@@ -13,21 +14,23 @@ final class PurgeModule implements AgentModule {
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
 
   private final Purges purges;
+  private final Input failures;
   private final WorkerThread worker;
 
   /** Confined to the worker. */
   private boolean isSwept;
 
-  PurgeModule(Scheduler scheduler, Replica replica) {
+  PurgeModule(Scheduler scheduler, LocalReplica replica) {
     this.worker = scheduler.worker(Activity.CONFIG_PURGE);
     purges = replica.purges();
+    failures = replica.purgeFailures();
   }
 
   @Override
   public void register(Registry registry) {
     registry.lifecycle.add(Lifecycle.Part.CONFIG_SYNC, worker::close);
     purges.onFailure(worker::signal);
-    registry.report("purges", Duration.ZERO, purges::problems);
+    registry.report("purges", Duration.ZERO, failures, purges::problems);
     worker.start(this::step, Daemon.LOG);
   }
 

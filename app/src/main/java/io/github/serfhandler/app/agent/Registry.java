@@ -4,6 +4,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemGracePeriod;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
 import io.github.serfhandler.schedule.Scheduler;
@@ -68,7 +69,7 @@ final class Registry {
   final List<Runnable> onForcedStop = new ArrayList<>();
 
   private final Map<Stage, List<SnapshotListener>> listeners = new EnumMap<>(Stage.class);
-  private final List<Supplier<List<Problem>>> problems = new ArrayList<>();
+  private final List<Tracked<List<Problem>>> problems = new ArrayList<>();
 
   Registry(Scheduler scheduler, Runnable wakeMain, Runnable wakeEvaluation) {
     this.scheduler = scheduler;
@@ -95,39 +96,39 @@ final class Registry {
    * Reports each problem of a source once it has lasted for the grace period. The source must be
    * thread-safe, and must neither block nor touch a file.
    *
-   * <p>The source must track every input and deadline that can start a problem; see {@link
+   * <p>The source runs when its input changes, and at the deadlines that it gives to {@link
    * Reactions}. While it has a problem, whose text may contain counts and times, it runs every
    * second.
    */
-  void report(String name, Duration gracePeriod, Supplier<List<Problem>> source) {
-    add(inMemory, name, gracePeriod, source);
+  void report(String name, Duration gracePeriod, Input input, Supplier<List<Problem>> source) {
+    inMemory.add(name, SPACING, input, evaluation(gracePeriod, source));
   }
 
-  /** Like {@link #report}, for a source that reads files. */
+  /** Like {@link #report}, for a source that reads files and tracks them. */
   void reportFromDisk(String name, Duration gracePeriod, Supplier<List<Problem>> source) {
-    add(onDisk, name, gracePeriod, source);
+    onDisk.add(name, SPACING, evaluation(gracePeriod, source));
   }
 
-  private void add(
-      Reactions tasks, String name, Duration gracePeriod, Supplier<List<Problem>> source) {
+  private Runnable evaluation(Duration gracePeriod, Supplier<List<Problem>> source) {
     ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, scheduler::nanoTime);
     Tracked<List<Problem>> lasting = new Tracked<>(List.of());
-    problems.add(lasting::get);
-    tasks.add(
-        name,
-        SPACING,
-        () -> {
-          List<Problem> found = source.get();
-          if (!found.isEmpty()) {
-            Reactions.resultChanged();
-            Reactions.pollIn(SPACING);
-          }
-          lasting.set(filter.lasting(found));
-        });
+    problems.add(lasting);
+    return () -> {
+      List<Problem> found = source.get();
+      if (!found.isEmpty()) {
+        Reactions.resultChanged();
+        Reactions.pollIn(SPACING);
+      }
+      lasting.set(filter.lasting(found));
+    };
   }
 
   /** Returns the problems of all modules. Any thread may call this after the last registration. */
   List<Problem> problems() {
     return problems.stream().flatMap(source -> source.get().stream()).toList();
+  }
+
+  Input problemChanges() {
+    return Input.anyOf(problems);
   }
 }

@@ -63,7 +63,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
             log);
     registry.lifecycle.add(Part.CLUSTER, watch::close);
     registry.listen(Stage.CLUSTER, watch);
-    registry.report("address", Duration.ZERO, watch::problems);
+    registry.report("address", Duration.ZERO, watch.problemChanges(), watch::problems);
     Optional<KeyringFile> keyring = Factories.keyringFile(context.settings());
     keyring.ifPresent(file -> rejoin(file, registry));
     Reconnector reconnector =
@@ -93,8 +93,8 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
             log);
     registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
     registry.listen(Stage.CLUSTER, rejoiner);
-    registry.report("identity", Duration.ZERO, guard::problems);
-    registry.report("lost members", Duration.ZERO, rejoiner::problems);
+    registry.report("identity", Duration.ZERO, guard.problemChanges(), guard::problems);
+    registry.report("lost members", Duration.ZERO, rejoiner.problemChanges(), rejoiner::problems);
   }
 
   /** Reads the setup again, because the join command can change it without a restart. */

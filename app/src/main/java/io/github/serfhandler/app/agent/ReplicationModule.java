@@ -83,8 +83,16 @@ final class ReplicationModule implements AgentModule, SnapshotListener {
     EventRelay relay = new EventRelay(context.scheduler(), messages);
     registry.listen(Stage.REPLICATION, exchange, relay, this);
     registry.userEvents.add(relay::received);
-    registry.report("direct messages", context.timing().retryGrace(), this::messageProblems);
-    registry.report("record transport", context.timing().retryGrace(), exchange::transportProblems);
+    registry.report(
+        "direct messages",
+        context.timing().retryGrace(),
+        messages.problemChanges(),
+        this::messageProblems);
+    registry.report(
+        "record transport",
+        context.timing().retryGrace(),
+        exchange.transportChanges(),
+        exchange::transportProblems);
   }
 
   @Override

@@ -14,7 +14,7 @@ record RequestModule(Context context) implements AgentModule {
   public void register(Registry registry) {
     RequestMonitor monitor = context.state().requests();
     registry.lifecycle.add(Part.FILES, monitor::stop);
-    registry.report("requests", Duration.ZERO, monitor::problems);
+    registry.report("requests", Duration.ZERO, monitor.problemChanges(), monitor::problems);
     registry.metrics.add(monitor::collect);
     context.state().cluster().reach().watchRequests(monitor::impaired);
     context.state().problems().disprovedBy(monitor::disproves);
@@ -23,6 +23,7 @@ record RequestModule(Context context) implements AgentModule {
     ConnectionMonitor connections = context.state().connections();
     connections.start(context.workload().files());
     registry.lifecycle.add(Part.FILES, connections::stop);
-    registry.report("connections", GRACE_PERIOD, connections::problems);
+    registry.report(
+        "connections", GRACE_PERIOD, connections.problemChanges(), connections::problems);
   }
 }

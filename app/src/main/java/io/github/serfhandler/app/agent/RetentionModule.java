@@ -40,6 +40,7 @@ final class RetentionModule implements AgentModule, AddressCheck {
     registry.report(
         "reassigned addresses",
         Duration.ZERO,
+        lastLosses,
         () -> ReassignedAddresses.problems(lastLosses.get()));
   }
 

@@ -3,7 +3,7 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
@@ -17,11 +17,11 @@ import java.util.function.Predicate;
 /** Takes part in rolling updates, and resumes those that an earlier process had begun. */
 final class RolloutModule implements AgentModule, SnapshotListener {
   private final Context context;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final SupervisedPrograms programs;
   private final NodeRollouts rollouts;
 
-  RolloutModule(Context context, Replica replica, FilesModule files, List<Rule> rules)
+  RolloutModule(Context context, LocalReplica replica, FilesModule files, List<Rule> rules)
       throws InterruptedException {
     this.context = context;
     this.replica = replica;
@@ -42,7 +42,11 @@ final class RolloutModule implements AgentModule, SnapshotListener {
   public void register(Registry registry) {
     registry.lifecycle.add(Part.ROLLOUTS, rollouts::close);
     registry.listen(Stage.SUPERVISED_PROGRAMS, this);
-    registry.report("rolling updates", context.timing().retryGrace(), rollouts::problems);
+    registry.report(
+        "rolling updates",
+        context.timing().retryGrace(),
+        rollouts.problemChanges(),
+        rollouts::problems);
     registry.metrics.add(rollouts::collect);
     rollouts.onChange(
         (key, text) -> context.state().history().add(Change.Kind.ROLLOUT, key.toString(), text));

@@ -14,6 +14,7 @@ import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.ReachabilityFile;
 import io.github.serfhandler.discovery.ZoneProblems;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import java.time.Duration;
 import java.util.List;
@@ -61,12 +62,18 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
 
     ZoneProblems problems = new ZoneProblems();
     registry.listen(Stage.COMPLETENESS, problems);
-    registry.report("zone failovers", Duration.ZERO, problems::failovers);
+    registry.report(
+        "zone failovers", Duration.ZERO, problems.problemChanges(), problems::failovers);
     registry.report(
         "overloaded zones",
         Duration.ZERO,
+        Input.anyOf(problems.problemChanges(), context.state().requests().failoverChanges()),
         () -> context.state().requests().failoverProblems(problems.targets()));
-    registry.report("unused zones", context.timing().restartGrace(), problems::unused);
+    registry.report(
+        "unused zones",
+        context.timing().restartGrace(),
+        problems.problemChanges(),
+        problems::unused);
     registry.onDisk.add("reachability", Registry.SPACING, () -> file.write(results.get()));
     // Ejections end with the daemon.
     registry.lifecycle.add(

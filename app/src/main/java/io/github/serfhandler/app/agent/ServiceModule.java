@@ -42,7 +42,8 @@ final class ServiceModule implements AgentModule {
     registry.lifecycle.add(Part.CHECKS, monitor::close);
     registry.listen(Stage.SERVICES, monitor);
     registry.readiness.await(Step.SERVICES, monitor::isAnnounced);
-    registry.report("services", context.timing().retryGrace(), monitor::problems);
+    registry.report(
+        "services", context.timing().retryGrace(), monitor.problemChanges(), monitor::problems);
     registry.reportFromDisk(
         "copy of the key", context.timing().retryGrace(), context.state().serfKey()::problems);
     registry.metrics.add(monitor::collect);

@@ -7,7 +7,7 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.sync.ConfigSync;
 import io.github.serfhandler.rollout.AcceptedEffects;
 import io.github.serfhandler.rollout.Rollout;
@@ -31,7 +31,7 @@ final class SourceModule implements AgentModule {
     sources = config.sync.filter(sync -> hasSources).map(sync -> open(config.replica, sync));
   }
 
-  private Sources open(Replica replica, ConfigSync sync) {
+  private Sources open(LocalReplica replica, ConfigSync sync) {
     Settings settings = context.settings();
     return new Sources(
         context.scheduler(),
@@ -49,7 +49,7 @@ final class SourceModule implements AgentModule {
         Context.log(Sources.class));
   }
 
-  private RolloutQueue rollouts(Settings settings, Replica replica) {
+  private RolloutQueue rollouts(Settings settings, LocalReplica replica) {
     return new RolloutQueue(
         context.scheduler(),
         RolloutCoordinator.Host.of(
@@ -76,14 +76,16 @@ final class SourceModule implements AgentModule {
 
   @Override
   public void register(Registry registry) {
-    sources.ifPresent(
-        running -> {
-          registry.lifecycle.add(Part.STORES, running::close);
-          registry.listen(Stage.SOURCES, running);
-          registry.report(
-              "configuration sources", context.timing().retryGrace(), running::problems);
-          registry.metrics.add(running::collect);
-        });
+    sources.ifPresent(running -> {
+      registry.lifecycle.add(Part.STORES, running::close);
+      registry.listen(Stage.SOURCES, running);
+      registry.report(
+          "configuration sources",
+          context.timing().retryGrace(),
+          running.problemChanges(),
+          running::problems);
+      registry.metrics.add(running::collect);
+    });
   }
 
   /** Returns the state of each source. Thread-safe. */

@@ -24,6 +24,8 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.FileEvents;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import java.lang.System.Logger.Level;
@@ -41,7 +43,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
   private final SnapshotWarnings warnings;
   private final NameConflict conflict;
   private final RejectedJoins rejectedJoins;
-  private final Tracked<String> self = new Tracked<>("");
+  final Tracked<String> self = new Tracked<>("");
   private final Tracked<Boolean> isEvaluated = new Tracked<>(false);
   private boolean isStalled;
 
@@ -89,14 +91,24 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.lifecycle.add(Part.AGENT, conflict::close);
     registry.listen(Stage.SERF_AGENT_STATE, conflict, logger, context.state().metrics());
     registry.listen(Stage.DIAGNOSTICS, this);
-    registry.report("name conflicts", Duration.ZERO, conflict::problems);
-    registry.report("rejected joins", Duration.ZERO, rejectedJoins::problems);
-    registry.report("Serf agent", timing.restartGrace(), logger::problems);
-    registry.report("gossip", timing.overloadGrace(), context.state().budget()::problems);
-    registry.report("omissions", timing.retryGrace(), warnings::omissions);
-    registry.report("ignored settings", Duration.ZERO, machine::failures);
-    registry.report("stalled disk", Duration.ZERO, this::stalledDisk);
-    registry.report("file events", Duration.ZERO, MachineProblems::fileEvents);
+    registry.report("name conflicts", Duration.ZERO, conflict.problemChanges(), conflict::problems);
+    registry.report(
+        "rejected joins",
+        Duration.ZERO,
+        Input.anyOf(rejectedJoins.problemChanges(), context.state().cluster().memory().changes()),
+        rejectedJoins::problems);
+    registry.report("Serf agent", timing.restartGrace(), logger.problemChanges(), logger::problems);
+    registry.report(
+        "gossip",
+        timing.overloadGrace(),
+        context.state().budget().problemChanges(),
+        context.state().budget()::problems);
+    registry.report(
+        "omissions", timing.retryGrace(), warnings.omissionChanges(), warnings::omissions);
+    registry.report("ignored settings", Duration.ZERO, Input.NONE, machine::failures);
+    registry.report("stalled disk", Duration.ZERO, DiskAccess.beginnings(), this::stalledDisk);
+    registry.report(
+        "file events", Duration.ZERO, FileEvents.failures(), MachineProblems::fileEvents);
     registry.reportFromDisk(
         "disk space", timing.retryGrace(), () -> MachineProblems.disk(context.confDir()));
     registry.reportFromDisk("missing programs", timing.restartGrace(), machine::programs);
@@ -105,12 +117,11 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.reportFromDisk("changed settings", timing.deploymentGrace(), machine::settings);
     registry.onDisk.add(ChangeLogger.STATUS_FILE, Duration.ZERO, logger::writeStatus);
     registry.onDisk.add(ProblemList.STATUS_FILE, Duration.ZERO, this::writeProblems);
-    registry.metrics.add(
-        sink ->
-            sink.counter(
-                "serf_handler_repairs_total",
-                "Changes that only the periodic comparison found, because they caused no event.",
-                Reactions.repairs().values().stream().mapToLong(Long::longValue).sum()));
+    registry.metrics.add(sink ->
+        sink.counter(
+            "serf_handler_repairs_total",
+            "Changes that only the periodic comparison found, because they caused no event.",
+            Reactions.repairs().values().stream().mapToLong(Long::longValue).sum()));
     registry.metrics.add(StderrLoggerFinder::collect);
     registry.statusFiles.put(ChangeLogger.STATUS_FILE, statusFile::latest);
     registry.statusFiles.put(ProblemList.STATUS_FILE, this::problemsText);
@@ -123,7 +134,9 @@ final class StatusModule implements AgentModule, SnapshotListener {
   }
 
   private List<Problem> stalledDisk() {
-    DiskAccess.trackStalls();
+    if (DiskAccess.isBusy()) {
+      Reactions.pollIn(Duration.ofSeconds(1));
+    }
     List<Problem> stall = MachineProblems.stalledDisk();
     if (!stall.isEmpty() && !isStalled) {
       Daemon.LOG.log(Level.WARNING, stall.get(0).text() + ": " + stall.get(0).reason());

@@ -3,7 +3,7 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.status.SuspectChanges;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.managed.ManagedFiles;
@@ -16,12 +16,12 @@ import java.util.List;
 /** Reports the configuration changes that preceded the failure of a service. */
 final class SuspectModule implements AgentModule {
   private final SuspectChanges suspects;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final NodeQueries queries;
   private final StateFile file;
   private JsonValue saved;
 
-  SuspectModule(Context context, Replica replica, NodeQueries queries, ManagedFiles files) {
+  SuspectModule(Context context, LocalReplica replica, NodeQueries queries, ManagedFiles files) {
     this.suspects = context.state().cluster().suspects();
     this.replica = replica;
     this.queries = queries;
@@ -29,12 +29,10 @@ final class SuspectModule implements AgentModule {
     this.saved = file.read(JsonObject.EMPTY, suspects::restore);
     List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
     context.state().services().registrar().onFailure(suspects::failed);
-    suspects.configure(
-        key ->
-            files.dependsOn(key.toString())
-                || replica.store().readers().isWatched(key)
-                || rules.stream()
-                    .anyMatch(one -> one.run().isPresent() && one.match().matches(key)));
+    suspects.configure(key ->
+        files.dependsOn(key.toString())
+            || replica.store().readers().isWatched(key)
+            || rules.stream().anyMatch(one -> one.run().isPresent() && one.match().matches(key)));
   }
 
   @Override
@@ -42,7 +40,8 @@ final class SuspectModule implements AgentModule {
     replica.addListener(suspects);
     queries.register(Queries.SUSPECT, suspects::answer);
     registry.listen(Registry.Stage.CLUSTER, suspects);
-    registry.report("suspect changes", Duration.ZERO, suspects::problems);
+    registry.report(
+        "suspect changes", Duration.ZERO, suspects.problemChanges(), suspects::problems);
     registry.onDisk.add(SuspectChanges.FILE, Registry.SPACING, this::update);
     registry.lifecycle.add(Lifecycle.Part.CLUSTER, this::update);
   }

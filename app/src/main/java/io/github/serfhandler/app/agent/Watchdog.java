@@ -6,6 +6,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -175,7 +176,7 @@ final class Watchdog implements AutoCloseable {
 
   private boolean notifySystemd(HeartbeatSender systemd) throws InterruptedException {
     Optional<String> failure =
-        systemd.trySend() ? Optional.empty() : worker.awaitProgram(systemd::connectAndSend);
+        systemd.trySend() ? Optional.empty() : worker.interruptibly(systemd::connectAndSend);
     if (failure.isPresent()) {
       String summary = "cannot send a heartbeat to systemd's watchdog";
       Daemon.LOG.log(
@@ -190,6 +191,10 @@ final class Watchdog implements AutoCloseable {
   /** Returns a problem while a step hangs. */
   List<Problem> problems() {
     return problems.get();
+  }
+
+  Input problemChanges() {
+    return problems;
   }
 
   @Override

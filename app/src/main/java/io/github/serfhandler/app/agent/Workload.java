@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Timing;
 import io.github.serfhandler.app.doctor.MissingPrograms;
 import io.github.serfhandler.app.handlers.ConfigSources;
+import io.github.serfhandler.app.handlers.HandlerSources;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
@@ -79,6 +80,10 @@ public record Workload(
       if (work.mode() == Mode.AGENT) {
         work.files().forEach(file -> file.renderer().prepare());
         SettingsReview.of(settings, work.files()).requireNoFailures();
+        List<String> errors = HandlerSources.review(settings).errors();
+        if (!errors.isEmpty()) {
+          throw new SettingsException(errors);
+        }
       }
       return work;
     } catch (RuntimeException e) {

@@ -98,7 +98,8 @@ final class Arguments {
       throw new UsageException(
           "unexpected argument "
               + SafeText.quote(rest.get(names.length))
-              + (isSplit ? "; specify one service, as PRODUCT/SERVICE" : ""));
+              + (isSplit ? "; specify one service, as PRODUCT/SERVICE" : "")
+              + OtherCommands.advice(command.name()).orElse(""));
     }
     if (rest.size() < names.length && !names[rest.size()].matches("\\[.*|\\.\\.\\.")) {
       throw new UsageException(names[rest.size()] + " is missing");

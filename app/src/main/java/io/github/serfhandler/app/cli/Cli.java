@@ -168,7 +168,9 @@ public final class Cli {
     // The first words include group names such as config.
     table.names().forEach(each -> names.add(each.split(" ", 2)[0]));
     names.add("help");
-    return "unknown command " + SafeText.quote(name) + NameSuggestions.hint(name, names);
+    return "unknown command "
+        + SafeText.quote(name)
+        + OtherCommands.advice(name).orElseGet(() -> NameSuggestions.hint(name, names));
   }
 
   private int run(Command command, String[] args, int from) {
@@ -270,10 +272,9 @@ public final class Cli {
         return settings(command, others, flags, isolated);
       }
       return e.validSettings()
-          .filter(
-              rest ->
-                  command.wrongSettings() == WrongSettings.REPORT
-                      || (command.wrongSettings() == WrongSettings.WARN && rest.hasFile()))
+          .filter(rest ->
+              command.wrongSettings() == WrongSettings.REPORT
+                  || (command.wrongSettings() == WrongSettings.WARN && rest.hasFile()))
           .orElseThrow(() -> e);
     }
   }

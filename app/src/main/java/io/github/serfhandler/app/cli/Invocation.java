@@ -6,7 +6,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import java.io.PrintStream;
 import java.util.Collections;
 import java.util.HashSet;
@@ -30,7 +30,7 @@ public final class Invocation {
   private final AtomicReference<@Nullable StopSignal> stopSignal;
 
   @GuardedBy("this")
-  private @Nullable ConfigStore configStore;
+  private @Nullable LocalStore configStore;
 
   Invocation(
       Settings settings, Arguments arguments, Timing timing, PrintStream out, PrintStream err) {
@@ -105,7 +105,7 @@ public final class Invocation {
    * Returns this node's configuration store, opening it on first use. Its notices are printed as
    * warnings.
    */
-  public synchronized ConfigStore configStore() {
+  public synchronized LocalStore configStore() {
     if (configStore == null) {
       configStore = ConfigStoreSettings.open(settings, this::warn);
     }

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a command prints a progress line. Not thread-safe.
+ * Decides when a command prints a progress line. Thread-safe.
  *
  * <p>A new stage, such as the next batch, is printed at once. A new detail within a stage is
  * printed at most every 4 seconds, because the output of a failing check may differ on every run.
@@ -72,7 +72,7 @@ public final class ProgressThrottle {
    *
    * @param now the value of {@link System#nanoTime}
    */
-  public Optional<String> line(Wait wait, long now) {
+  public synchronized Optional<String> line(Wait wait, long now) {
     if (printed == null || !printed.stage().equals(wait.stage())) {
       stageStartedAt = now;
     } else if (now - printedAt < (wait.equals(printed) ? REPEAT_NANOS : CHANGE_NANOS)) {

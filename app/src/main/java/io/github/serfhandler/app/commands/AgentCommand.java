@@ -18,10 +18,13 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.TagChange;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.handler.HandlerProvider;
@@ -52,6 +55,12 @@ final class AgentCommand {
           "--nodes", ValueTypes.integer(1, 9), "1", "number of Serf agents that --dev starts");
   private static final Setting<Boolean> EMPTY =
       Setting.ofSwitch("--empty", "with --dev: no example services, and a temporary directory");
+  private static final Setting<List<String>> ROLE =
+      Setting.option(
+          "--role",
+          ValueTypes.texts("NAME", ":,"),
+          null,
+          "with --dev: a role of dev1; may be repeated");
   private static final Setting<Boolean> ONCE =
       Setting.ofSwitch("--once", "update the generated files once and exit");
   private static final Setting<Boolean> CHECK =
@@ -67,7 +76,7 @@ final class AgentCommand {
             "agent",
             "runs the daemon: service discovery, configuration and event handlers",
             invocation -> run(invocation, providers))
-        .options(DEV, NODES, EMPTY, ONCE, CHECK)
+        .options(DEV, NODES, EMPTY, ROLE, ONCE, CHECK)
         .settings("*")
         // --dev must ignore the installed settings, which name the real Serf agent, directory and
         // peers.
@@ -77,7 +86,7 @@ final class AgentCommand {
   private static int run(Invocation invocation, List<HandlerProvider> providers)
       throws IOException, InterruptedException {
     boolean isDev = invocation.value(DEV);
-    for (Setting<?> option : List.of(NODES, EMPTY)) {
+    for (Setting<?> option : List.of(NODES, EMPTY, ROLE)) {
       if (!isDev && invocation.given(option).isPresent()) {
         throw new UsageException(
             "%1$s requires --dev; add --dev or remove %1$s".formatted(option.flag()));
@@ -123,6 +132,7 @@ final class AgentCommand {
         cluster == null ? invocation.settings() : DevSettings.of(invocation.settings(), cluster);
     if (cluster != null) {
       DevSettings.warnings(settings, cluster, System.getenv()).forEach(invocation::warn);
+      invocation.given(ROLE).ifPresent(roles -> setRoles(settings, String.join(",", roles)));
     }
     if (invocation.value(ONCE)) {
       invocation.err().print(cluster == null ? "" : Welcome.text(settings, cluster, true));
@@ -151,6 +161,13 @@ final class AgentCommand {
           "stopped because the Serf agent dev1 exited; run the command again");
     }
     return status;
+  }
+
+  private static void setRoles(Settings settings, String roles) {
+    String tag = UsageException.parse("--role: ", () -> NodeSetup.roleTag(roles));
+    try (SerfClient client = Factories.client(settings)) {
+      client.setTags(TagChange.none().set("role", tag));
+    }
   }
 
   private static DevCluster start(Invocation invocation, StopSignal stop)
@@ -199,8 +216,8 @@ final class AgentCommand {
   private static void copyConfiguration(Invocation invocation, DevCluster cluster)
       throws InterruptedException {
     try {
-      ConfigStore store = invocation.configStore();
-      Replica first = Factories.replica(Settings.defaults(), store);
+      LocalStore store = invocation.configStore();
+      LocalReplica first = Factories.replica(Settings.defaults(), store);
       List<Update> updates = new ArrayList<>();
       for (String product : cluster.commonProducts()) {
         for (String name : store.names(product)) {

@@ -28,6 +28,7 @@ import io.github.serfhandler.app.commands.setup.PrepareSerfCommand;
 import io.github.serfhandler.app.commands.setup.RemoveCommand;
 import io.github.serfhandler.app.commands.setup.RotateKeysCommand;
 import io.github.serfhandler.app.etcd.EtcdChange;
+import io.github.serfhandler.app.etcd.EtcdWatcher;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.handler.HandlerProvider;
@@ -166,11 +167,10 @@ public final class Commands implements CommandTable {
   public Optional<Command> find(String name) {
     return all(name)
         .map(command -> mentionsDevClusters ? command.precededBy(new DevClusterHint()) : command)
-        .map(
-            command ->
-                TOLERATE_INVALID_SETTINGS.contains(name)
-                    ? command.ifSettingsAreWrong(WrongSettings.WARN)
-                    : command);
+        .map(command ->
+            TOLERATE_INVALID_SETTINGS.contains(name)
+                ? command.ifSettingsAreWrong(WrongSettings.WARN)
+                : command);
   }
 
   private Optional<Command> all(String name) {
@@ -189,7 +189,9 @@ public final class Commands implements CommandTable {
           case "run" -> RunCommand.command();
           case "once" -> OnceCommand.command();
           case "render" -> RenderCommand.command();
-          case "etcd" -> EtcdCommand.command(EtcdChange::environment, Duration.ofSeconds(30));
+          case "etcd" ->
+              EtcdCommand.command(
+                  EtcdChange::environment, EtcdWatcher::find, Duration.ofSeconds(30));
           case "status" -> ClusterStatusCommand.command();
           case "services" -> CatalogCommands.services();
           case "nodes" -> CatalogCommands.nodes();

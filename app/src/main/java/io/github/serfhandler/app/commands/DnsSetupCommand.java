@@ -1,5 +1,7 @@
 package io.github.serfhandler.app.commands;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -7,15 +9,16 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * {@code dns setup}: prints the configuration that makes this machine's resolver forward the
@@ -32,11 +35,18 @@ final class DnsSetupCommand {
       Pattern.compile("(?m)^\\s*nameserver\\s+127\\.0\\.0\\.5[34]\\s*$");
 
   /** Matches a line of systemd-resolved's settings that adds a global server. */
-  private static final Pattern GLOBAL_SERVER = Pattern.compile("(?m)^[ \\t]*DNS[ \\t]*=[ \\t]*\\S");
+  private static final Pattern GLOBAL_SERVER =
+      Pattern.compile("(?m)^[ \\t]*(Fallback)?DNS[ \\t]*=[ \\t]*\\S");
+
+  private static final Pattern KERNEL_SERVER = Pattern.compile("(^|\\s)nameserver=");
+
+  /** systemd-resolved uses such servers only as long as its own settings name none. */
+  private static final Pattern REMOTE_SERVER = Pattern.compile("(?m)^nameserver\\s+(?!127\\.)\\S");
 
   /**
    * systemd-resolved treats all global servers as equal, and accepts another server's response that
-   * a name does not exist. Only a link can have its own server for a domain.
+   * a name does not exist. Only a link can have its own server for a domain. It is a veth pair,
+   * because a bridge without ports loses its carrier when udev sets its MAC address.
    */
   private static final String RESOLVED_LINK = "systemd-resolved with a link";
 
@@ -70,10 +80,7 @@ final class DnsSetupCommand {
           "the DNS server of serf-handler is disabled; enable it with: dns.listen: 127.0.0.1:8600");
     }
     String domain = settings.value(SettingsTable.DNS_DOMAIN);
-    boolean needsLink = resolver.equals(RESOLVED) && hasGlobalServer(Path.of("/"));
-    invocation
-        .out()
-        .print(text(needsLink ? RESOLVED_LINK : resolver, listen.orElse(DEFAULT_LISTEN), domain));
+    invocation.out().print(text(Path.of("/"), resolver, listen.orElse(DEFAULT_LISTEN), domain));
     return ExitStatus.DONE;
   }
 
@@ -90,19 +97,23 @@ final class DnsSetupCommand {
         : Optional.empty();
   }
 
-  /** Returns whether the settings of systemd-resolved name a server other than serf-handler. */
+  /** Returns whether systemd-resolved has a global server other than serf-handler. */
   static boolean hasGlobalServer(Path root) {
-    Path file = root.resolve("etc/systemd/resolved.conf");
-    if (contains(file, GLOBAL_SERVER)) {
-      return true;
+    List<Path> files = new ArrayList<>();
+    for (String directory : List.of("etc", "run", "usr/local/lib", "usr/lib")) {
+      Path file = root.resolve(directory + "/systemd/resolved.conf");
+      files.add(file);
+      for (String name : requireNonNullElse(new File(file + ".d").list(), new String[0])) {
+        if (name.endsWith(".conf") && !name.equals("serf-handler.conf")) {
+          files.add(Path.of(file + ".d", name));
+        }
+      }
     }
-    try (Stream<Path> dropIns = Files.list(Path.of(file + ".d"))) {
-      return dropIns
-          .filter(one -> one.toString().endsWith(".conf") && !one.endsWith("serf-handler.conf"))
-          .anyMatch(one -> contains(one, GLOBAL_SERVER));
-    } catch (IOException e) {
-      return false; // There are no drop-ins.
-    }
+    Path resolvConf = root.resolve("etc/resolv.conf");
+    return files.stream().anyMatch(file -> contains(file, GLOBAL_SERVER))
+        || contains(root.resolve("proc/cmdline"), KERNEL_SERVER)
+        || Files.exists(root.resolve("run/credentials/systemd-resolved.service/network.dns"))
+        || (!Files.isSymbolicLink(resolvConf) && contains(resolvConf, REMOTE_SERVER));
   }
 
   private static boolean contains(Path file, Pattern line) {
@@ -114,7 +125,7 @@ final class DnsSetupCommand {
   }
 
   /** Returns the configuration file of a resolver. */
-  static String text(String resolver, InetSocketAddress listen, String domain) {
+  static String text(Path root, String resolver, InetSocketAddress listen, String domain) {
     String host = listen.getHostString();
     if (host.equals("0.0.0.0")) {
       host = "127.0.0.1";
@@ -123,7 +134,7 @@ final class DnsSetupCommand {
     }
     int port = listen.getPort();
     String url = (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
-    return switch (resolver) {
+    return switch (resolver.equals(RESOLVED) && hasGlobalServer(root) ? RESOLVED_LINK : resolver) {
       case RESOLVED ->
           """
           # File: /etc/systemd/resolved.conf.d/serf-handler.conf
@@ -136,9 +147,9 @@ final class DnsSetupCommand {
       case RESOLVED_LINK ->
           """
           # File: /etc/systemd/system/serf-dns.service
-          # Then run: systemctl enable --now serf-dns
+          # Then run: systemctl enable serf-dns && systemctl restart serf-dns
           # systemd-resolved has a global DNS server, so the domain %2$s needs a link of its own.
-          # If /etc/systemd/resolved.conf.d/serf-handler.conf exists, remove it.
+          # If /etc/systemd/resolved.conf.d/serf-handler.conf exists, remove it, and restart systemd-resolved.
           [Unit]
           Description=Forwarding of the domain %2$s to serf-handler
           After=systemd-resolved.service
@@ -147,7 +158,8 @@ final class DnsSetupCommand {
           [Service]
           Type=oneshot
           RemainAfterExit=yes
-          ExecStart=ip link add serf-dns type bridge
+          ExecStart=ip link add serf-dns type veth peer name serf-dns-peer
+          ExecStart=ip link set serf-dns-peer up
           ExecStart=ip address add 169.254.86.1/32 dev serf-dns scope global
           ExecStart=ip link set serf-dns up
           ExecStart=resolvectl dns serf-dns %1$s
@@ -168,7 +180,7 @@ final class DnsSetupCommand {
               .formatted(domain, host, port);
       default ->
           """
-          # File: /etc/unbound/unbound.conf.d/serf-handler.conf
+          # File: %4$s/serf-handler.conf
           # Then run: systemctl restart unbound
           server:
             do-not-query-localhost: no
@@ -178,7 +190,15 @@ final class DnsSetupCommand {
             name: "%1$s"
             stub-addr: %2$s@%3$d
           """
-              .formatted(domain, host, port);
+              .formatted(domain, host, port, unboundDirectory(root));
     };
+  }
+
+  /** Red Hat's family includes conf.d, and Debian's includes unbound.conf.d. */
+  private static String unboundDirectory(Path root) {
+    boolean isRedHat =
+        Files.isDirectory(root.resolve("etc/unbound/conf.d"))
+            && !Files.isDirectory(root.resolve("etc/unbound/unbound.conf.d"));
+    return isRedHat ? "/etc/unbound/conf.d" : "/etc/unbound/unbound.conf.d";
   }
 }

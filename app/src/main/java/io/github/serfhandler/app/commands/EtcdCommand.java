@@ -27,17 +27,19 @@ import java.util.function.Supplier;
  * exits if it fails, so a change that can never be published is ignored with status 0. After a
  * transient error, such as a full disk, the command retries and fails only at the timeout.
  */
-record EtcdCommand(Supplier<Map<String, byte[]>> environment, Duration timeout)
+record EtcdCommand(
+    Supplier<Map<String, byte[]>> environment, Supplier<EtcdWatcher> watchers, Duration timeout)
     implements Command.Work {
 
   /**
    * Creates the command, which retries until {@code timeout} if the Serf agent does not respond.
    */
-  static Command command(Supplier<Map<String, byte[]>> environment, Duration timeout) {
+  static Command command(
+      Supplier<Map<String, byte[]>> environment, Supplier<EtcdWatcher> watchers, Duration timeout) {
     return new Command(
             "etcd",
             "publishes a single etcd change; run by etcdctl watch",
-            new EtcdCommand(environment, timeout))
+            new EtcdCommand(environment, watchers, timeout))
         .settings(
             "rpc conf_dir products watch.keys watch.values watch.deletes"
                 + " config.trusted config.fleet config.signing_key_file config.event_limit"
@@ -60,7 +62,7 @@ record EtcdCommand(Supplier<Map<String, byte[]>> environment, Duration timeout)
 
   private void publishWithRetries(Update update, Invocation invocation)
       throws IOException, InterruptedException {
-    EtcdWatcher watcher = EtcdWatcher.find();
+    EtcdWatcher watcher = watchers.get();
     String seconds = timeout.toSeconds() + " s";
     Backoff pauses = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
     Poller poller = new Poller(timeout, pauses);

@@ -8,6 +8,7 @@ import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
 import io.github.serfhandler.app.diagnostics.RunRecord;
+import io.github.serfhandler.app.handlers.HandlerSources;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.log.EventLog;
 import io.github.serfhandler.app.log.StderrLogger;
@@ -53,6 +54,7 @@ import java.io.PrintStream;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +81,7 @@ final class EventCommand implements Command.Work {
             new EventCommand(providers))
         .settings(
             "rpc conf_dir products observe fail_open prefer_zone prefer_zone_minimum files hosts guard handlers.jars"
-                + " handlers.scripts handlers.timeout handlers.answer_limit config.history"
+                + " handlers.dir handlers.scripts handlers.timeout handlers.answer_limit config.history"
                 + " config.mode config.trusted config.fleet")
         .ifSettingsAreWrong(Command.WrongSettings.REPORT);
   }
@@ -214,8 +216,12 @@ final class EventCommand implements Command.Work {
               .handlersFor(node.self().roles())
               .stream()
               .anyMatch(ConsumerHandler.class::isInstance);
-      return new DaemonlessNode(settings, System.currentTimeMillis())
-          .respond(writesFiles, node::store);
+      List<Problem> problems =
+          new ArrayList<>(
+              new DaemonlessNode(settings, System.currentTimeMillis())
+                  .respond(writesFiles, node::store));
+      HandlerSources.review(settings).problem().ifPresent(problems::add);
+      return problems;
     } catch (SettingsException e) {
       return List.of(DaemonlessNode.cannotRun(String.valueOf(e.getMessage())));
     }

@@ -15,6 +15,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.validation.ChangeCommands;
@@ -50,15 +52,20 @@ final class ForkedNode implements LocalNode {
   private final List<String> failedReloads = new CopyOnWriteArrayList<>();
 
   @GuardedBy("this")
-  private @Nullable Replica replica;
+  private @Nullable LocalReplica replica;
 
   @GuardedBy("this")
-  private @Nullable ConfigStore store;
+  private @Nullable LocalStore store;
 
   ForkedNode(Self self, Settings settings, System.Logger log) {
     this.self = self;
     this.settings = settings;
     this.log = log;
+  }
+
+  @Override
+  public boolean isOneShot() {
+    return true;
   }
 
   @Override
@@ -145,7 +152,7 @@ final class ForkedNode implements LocalNode {
     }
   }
 
-  synchronized ConfigStore store() {
+  synchronized LocalStore store() {
     if (store == null) {
       store = ConfigStoreSettings.open(settings, new Notices());
     }
@@ -153,8 +160,12 @@ final class ForkedNode implements LocalNode {
   }
 
   @Override
-  public synchronized Replica replica() {
-    Replica known = replica;
+  public Replica replica() {
+    return localReplica().facade();
+  }
+
+  private synchronized LocalReplica localReplica() {
+    LocalReplica known = replica;
     if (known == null) {
       boolean hasAgent = new AgentClient(settings).isRunning();
       Path commands = settings.stateDir().resolve(ChangeCommands.STATUS_FILE);

@@ -168,12 +168,11 @@ final class OnceCommand {
     if (known.self().equals(self) || members.size() == 1) {
       known
           .nodes()
-          .forEach(
-              (name, node) -> {
-                if (node.status() == MemberStatus.ALIVE || node.status() == MemberStatus.FAILED) {
-                  lost.add(name);
-                }
-              });
+          .forEach((name, node) -> {
+            if (node.status() == MemberStatus.ALIVE || node.status() == MemberStatus.FAILED) {
+              lost.add(name);
+            }
+          });
     }
     for (Member member : members) {
       boolean unused =

@@ -130,13 +130,12 @@ final class RunCommand {
     Optional<Set<ServiceName>> services =
         invocation
             .given(SERVICES)
-            .map(
-                names ->
-                    names.equals(List.of("none"))
-                        ? Set.of()
-                        : names.stream()
-                            .map(name -> service(name, keys.get(0)))
-                            .collect(Collectors.toSet()));
+            .map(names ->
+                names.equals(List.of("none"))
+                    ? Set.of()
+                    : names.stream()
+                        .map(name -> service(name, keys.get(0)))
+                        .collect(Collectors.toSet()));
     return new Supervisor.Options(
         keys,
         services,
@@ -155,10 +154,9 @@ final class RunCommand {
     }
     // Earlier releases accepted the form shop_web.
     return ServiceName.parse(full)
-        .orElseThrow(
-            () ->
-                new UsageException(
-                    "--services: %s is not PRODUCT/SERVICE".formatted(SafeText.quote(name))));
+        .orElseThrow(() ->
+            new UsageException(
+                "--services: %s is not PRODUCT/SERVICE".formatted(SafeText.quote(name))));
   }
 
   /**

@@ -111,10 +111,9 @@ public final class DevCluster implements AutoCloseable {
     InetSocketAddress wanted = rpcAddr.isPresent() ? usable(rpcAddr.get()) : null;
     Path serf =
         Executables.find("serf", environment)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "serf is not installed; --dev needs it. Run: apt-get install serf"));
+            .orElseThrow(() ->
+                new IOException(
+                    "serf is not installed; --dev needs it. Run: apt-get install serf"));
     DevCluster cluster = new DevCluster(serf, products, environment, timeout, cancelled);
     try {
       int port = FIRST_RPC_PORT;

@@ -27,7 +27,7 @@ import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.cluster.status.ProblemAssembly;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.cluster.status.StatusQuery;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.discovery.GuardStateFile;
@@ -97,7 +97,7 @@ public record ClusterReport(
    */
   public static ClusterReport read(
       Settings settings,
-      Supplier<ConfigStore> configuration,
+      Supplier<LocalStore> configuration,
       AgentClient agent,
       boolean isDaemonRunning,
       Optional<Duration> maxCheckAge) {
@@ -108,7 +108,7 @@ public record ClusterReport(
   /** Builds a report, sending the queries through the reader that {@code pacing} returns. */
   public static ClusterReport read(
       Settings settings,
-      Supplier<ConfigStore> configuration,
+      Supplier<LocalStore> configuration,
       AgentClient agent,
       boolean isDaemonRunning,
       Optional<Duration> maxCheckAge,
@@ -240,10 +240,9 @@ public record ClusterReport(
   static List<Problem> exclusion(List<Problem> saved, String self, boolean isAlone) {
     List<Problem> own = ofNode(saved, self);
     List<Problem> shown = new ArrayList<>(own);
-    shown.removeIf(
-        one ->
-            one.code() != ProblemCode.NODE_ADDRESS_LOST
-                && !(isAlone && one.code() == ProblemCode.NODE_NAME_CONFLICT));
+    shown.removeIf(one ->
+        one.code() != ProblemCode.NODE_ADDRESS_LOST
+            && !(isAlone && one.code() == ProblemCode.NODE_NAME_CONFLICT));
     if (!shown.isEmpty()) {
       own.stream().filter(one -> one.kind() == Kind.MACHINE).forEach(shown::add);
     }

@@ -13,7 +13,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.status.ClusterStatus;
 import io.github.serfhandler.cluster.status.NodeStatus;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -100,7 +100,7 @@ public final class DaemonlessNode {
    *
    * @param writesFiles whether one of the node's handlers updates the files
    */
-  public List<Problem> respond(boolean writesFiles, Supplier<ConfigStore> configuration) {
+  public List<Problem> respond(boolean writesFiles, Supplier<LocalStore> configuration) {
     events.addRun(now);
     events.save();
     List<Problem> problems = new ArrayList<>();
@@ -121,7 +121,7 @@ public final class DaemonlessNode {
   /**
    * Returns the problems of the local node if {@code event} has not responded to the status query.
    */
-  List<Problem> withoutResponse(Supplier<ConfigStore> configuration) {
+  List<Problem> withoutResponse(Supplier<LocalStore> configuration) {
     List<Problem> problems = recordedProblems();
     if (events.exists()) {
       try (SerfClient client = Factories.client(settings)) {
@@ -213,12 +213,11 @@ public final class DaemonlessNode {
   }
 
   private static void addFailures(RunRecord record, String remedy, List<Problem> problems) {
-    record.failures.forEach(
-        (subject, reason) ->
-            problems.add(
-                Problem.warning(ProblemCode.RUN_FAILED, "the last " + subject + " failed")
-                    .because(reason)
-                    .fix(remedy)));
+    record.failures.forEach((subject, reason) ->
+        problems.add(
+            Problem.warning(ProblemCode.RUN_FAILED, "the last " + subject + " failed")
+                .because(reason)
+                .fix(remedy)));
   }
 
   private static String ifRemoved(RunRecord record) {
@@ -247,7 +246,7 @@ public final class DaemonlessNode {
   }
 
   private List<Problem> outdatedFiles(
-      SerfClient client, AgentStats stats, Supplier<ConfigStore> configuration) {
+      SerfClient client, AgentStats stats, Supplier<LocalStore> configuration) {
     if (!mayReceive(stats, "member-.*") || hadDaemon(settings)) {
       return List.of();
     }

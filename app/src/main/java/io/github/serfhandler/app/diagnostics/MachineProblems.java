@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.diagnostics;
 
+import io.github.serfhandler.app.handlers.HandlerSources;
 import io.github.serfhandler.app.settings.Secret;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
@@ -66,20 +67,19 @@ public final class MachineProblems {
     }
     Stream<Problem> overrides =
         NodeAddress.setup(settings).flatMap(one -> one.signingConflict(settings)).stream()
-            .map(
-                why ->
-                    Problem.warning(
-                            ProblemCode.SETTING_IGNORED,
-                            "this node does not enforce the cluster's signing keys")
-                        .because(why));
+            .map(why ->
+                Problem.warning(
+                        ProblemCode.SETTING_IGNORED,
+                        "this node does not enforce the cluster's signing keys")
+                    .because(why));
     Stream<Problem> ignored =
         settings.failures().stream()
-            .map(
-                why ->
-                    Problem.warning(ProblemCode.SETTING_IGNORED, "a setting has no effect")
-                        .because(why)
-                        .fix("correct the setting, then run: systemctl reload serf-handler"));
-    this.failures = Stream.concat(overrides, ignored).toList();
+            .map(why ->
+                Problem.warning(ProblemCode.SETTING_IGNORED, "a setting has no effect")
+                    .because(why)
+                    .fix("correct the setting, then run: systemctl reload serf-handler"));
+    Stream<Problem> handlers = HandlerSources.review(settings).problem().stream();
+    this.failures = Stream.of(overrides, ignored, handlers).flatMap(problems -> problems).toList();
   }
 
   /** Returns a note while a limit of the system forces this process to poll files. */
@@ -97,13 +97,12 @@ public final class MachineProblems {
   /** Returns a problem while a disk is stalled or very slow. Does not touch a file. */
   public static List<Problem> stalledDisk() {
     return DiskAccess.stalled().stream()
-        .map(
-            file ->
-                Problem.warning(ProblemCode.DISK_STALLED, "a disk is stalled or very slow")
-                    .because(
-                        "access to %s takes many seconds, so files and handlers lag behind; DNS and the API stay current"
-                            .formatted(SafeText.escape(directoryOf(file).toString())))
-                    .fix("check that disk or network share, and the kernel's log: dmesg"))
+        .map(file ->
+            Problem.warning(ProblemCode.DISK_STALLED, "a disk is stalled or very slow")
+                .because(
+                    "access to %s takes many seconds, so files and handlers lag behind; DNS and the API stay current"
+                        .formatted(SafeText.escape(directoryOf(file).toString())))
+                .fix("check that disk or network share, and the kernel's log: dmesg"))
         .toList();
   }
 
@@ -170,28 +169,26 @@ public final class MachineProblems {
     read.keySet().forEach(FileEvents::track);
     return changed().stream()
         .limit(1)
-        .map(
-            file ->
-                Problem.warning(
-                        ProblemCode.SETTINGS_CHANGED,
-                        "the settings have changed but have not been reloaded")
-                    .because(
-                        "%s was changed after process %d read it"
-                            .formatted(file, ProcessHandle.current().pid()))
-                    .fix("run: systemctl reload serf-handler"))
+        .map(file ->
+            Problem.warning(
+                    ProblemCode.SETTINGS_CHANGED,
+                    "the settings have changed but have not been reloaded")
+                .because(
+                    "%s was changed after process %d read it"
+                        .formatted(file, ProcessHandle.current().pid()))
+                .fix("run: systemctl reload serf-handler"))
         .toList();
   }
 
   /** Returns the files that have changed since this process read them. */
   private List<Path> changed() {
     List<Path> changed = new ArrayList<>(0);
-    read.forEach(
-        (file, version) -> {
-          String now = SettingsLoader.fileVersion(file);
-          if (!now.isEmpty() && !version.isEmpty() && !now.equals(version)) {
-            changed.add(file);
-          }
-        });
+    read.forEach((file, version) -> {
+      String now = SettingsLoader.fileVersion(file);
+      if (!now.isEmpty() && !version.isEmpty() && !now.equals(version)) {
+        changed.add(file);
+      }
+    });
     return changed;
   }
 

@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.diagnostics;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
@@ -27,11 +27,11 @@ public final class PairLabels {
   private static final Pattern KEY =
       Pattern.compile("(?<![^ (])(?:[\\w.-]+/)?(kv\\.[0-9a-f]{32})(?![\\w.])");
 
-  private final Supplier<ConfigStore> configuration;
+  private final Supplier<LocalStore> configuration;
   private final Map<String, Optional<String>> names = new HashMap<>();
 
   /** Creates labels that open the store only if a message has a hashed key. */
-  public PairLabels(Supplier<ConfigStore> configuration) {
+  public PairLabels(Supplier<LocalStore> configuration) {
     this.configuration = configuration;
   }
 
@@ -66,7 +66,7 @@ public final class PairLabels {
 
   private Optional<String> name(String hashed) {
     try {
-      ConfigStore store = configuration.get();
+      LocalStore store = configuration.get();
       for (String product : store.products()) {
         Optional<String> name = PlainPair.name(store, new Key(product, hashed));
         if (name.isPresent()) {

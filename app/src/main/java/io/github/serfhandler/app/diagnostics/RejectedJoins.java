@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.diagnostics;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.cluster.status.ClusterProblems;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
@@ -13,7 +13,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
@@ -47,8 +47,7 @@ public final class RejectedJoins {
   private final BooleanSupplier knowsNobody;
   private final LongSupplier nanoTime;
 
-  @GuardedBy("this")
-  private final Map<String, Long> lastAttempts = new TreeMap<>();
+  private final Map<String, Long> lastAttempts = new ConcurrentSkipListMap<>();
 
   /**
    * Creates a detector that reports only while this node neither has nor remembers other members.
@@ -59,7 +58,7 @@ public final class RejectedJoins {
   }
 
   /** Processes a new line of the Serf agent's log. */
-  public synchronized void logged(String line) {
+  public void logged(String line) {
     Matcher found = LINE.matcher(line);
     if (!found.find() || lastAttempts.size() >= MAX_ADDRESSES) {
       return;
@@ -83,13 +82,13 @@ public final class RejectedJoins {
   }
 
   /** Returns a warning if there have been recent attempts. */
-  public synchronized List<Problem> problems() {
-    attempts.track();
+  public List<Problem> problems() {
     long now = nanoTime.getAsLong();
     lastAttempts
         .values()
         .removeIf(time -> now - time >= EXPIRY.toNanos() || !knowsNobody.getAsBoolean());
-    return lastAttempts.isEmpty()
+    List<String> addresses = List.copyOf(lastAttempts.keySet());
+    return addresses.isEmpty()
         ? List.of()
         : List.of(
             Problem.warning(
@@ -97,7 +96,11 @@ public final class RejectedJoins {
                     "this node is alone, and an attempt to join has failed")
                 .because(
                     "the gossip encryption keys differ between this node and "
-                        + Names.of(lastAttempts.keySet()))
+                        + Names.of(addresses))
                 .fix(ClusterProblems.KEY_REMEDY));
+  }
+
+  public Input problemChanges() {
+    return attempts;
   }
 }

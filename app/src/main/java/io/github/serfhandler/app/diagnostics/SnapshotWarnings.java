@@ -1,7 +1,9 @@
 package io.github.serfhandler.app.diagnostics;
 
 import com.google.errorprone.annotations.FormatMethod;
+import io.github.serfhandler.app.handlers.HandlerSources;
 import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.NameRules;
@@ -21,8 +23,10 @@ import io.github.serfhandler.haproxy.ConnectionMonitor;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.template.TemplateRenderer;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Clock;
@@ -31,6 +35,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -51,6 +56,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
 
   private final Settings settings;
   private final List<FileSpec> files;
+  private final Map<String, String> classRoles;
 
   /** The services that have had an instance since startup. */
   private final Set<String> seen = new HashSet<>();
@@ -72,6 +78,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   public SnapshotWarnings(Settings settings, List<FileSpec> files) {
     this.settings = settings;
     this.files = List.copyOf(files);
+    this.classRoles = HandlerSources.review(settings).roles();
   }
 
   /** Returns one line for each problem, with a remedy. */
@@ -111,6 +118,16 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     return found;
   }
 
+  public Input omissionChanges() {
+    List<Input> inputs = new ArrayList<>(List.of(omissions));
+    for (FileSpec file : files) {
+      if (file.renderer() instanceof TemplateRenderer template) {
+        inputs.add(template.warningChanges());
+      }
+    }
+    return Input.anyOf(inputs);
+  }
+
   /** Returns only the warnings about products, services, roles and keys that the settings name. */
   public List<String> ofSettings(Snapshot snapshot) {
     warnings = new LinkedHashSet<>();
@@ -142,14 +159,13 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       String product = service.product();
       if (!product.isEmpty() && !known.contains(product)) {
         NameSuggestions.to(product, List.copyOf(known))
-            .ifPresent(
-                near ->
-                    warn(
-                        "%s: %s: no node has the product %s%s",
-                        settings.origin(SettingsTable.SERVICES),
-                        service,
-                        product,
-                        NameSuggestions.suggestion(near)));
+            .ifPresent(near ->
+                warn(
+                    "%s: %s: no node has the product %s%s",
+                    settings.origin(SettingsTable.SERVICES),
+                    service,
+                    product,
+                    NameSuggestions.suggestion(near)));
       }
     }
   }
@@ -259,19 +275,25 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /**
-   * Warns about scripts for a role that no node has. Another node's role is fine, because all nodes
-   * may share the same settings.
+   * Warns about handlers for a role that no node has. Another node's role is fine, because all
+   * nodes may share the same settings.
    */
   private void checkRoles() {
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
-      if (!roles.contains(script.role())) {
-        warn(
-            "%s: no node has the role %s, so %s never runs%s",
-            settings.origin(SettingsTable.HANDLERS_SCRIPTS),
-            SafeText.escape(script.role()),
-            SafeText.escape(script.name()),
-            remedy(script.role(), List.copyOf(roles)));
-      }
+      checkRole(SettingsTable.HANDLERS_SCRIPTS, script.name(), script.role());
+    }
+    classRoles.forEach((name, role) -> checkRole(SettingsTable.HANDLERS_DIR, name, role));
+  }
+
+  private void checkRole(Setting<?> setting, String handler, String list) {
+    List<String> names = NameRules.parts(list);
+    if (!names.isEmpty() && names.stream().noneMatch(roles::contains)) {
+      warn(
+          "%s: no node has the role %s, so %s never runs%s",
+          settings.origin(setting),
+          SafeText.escape(list),
+          SafeText.escape(handler),
+          remedy(list, List.copyOf(roles)));
     }
   }
 
@@ -370,11 +392,10 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     List<String> keys = keys();
     if (!keys.contains(name)) {
       NameSuggestions.to(name, keys)
-          .ifPresent(
-              near ->
-                  warn(
-                      "%s: there is no configuration key %s%s",
-                      origin, name, NameSuggestions.suggestion(near)));
+          .ifPresent(near ->
+              warn(
+                  "%s: there is no configuration key %s%s",
+                  origin, name, NameSuggestions.suggestion(near)));
     }
   }
 

@@ -21,7 +21,11 @@ final class AgentChecks {
   private AgentChecks() {}
 
   /** The Serf agent's statistics and member list. Immutable. */
-  record Report(AgentStats stats, List<Member> members) {}
+  record Report(AgentStats stats, List<Member> members) {
+    Optional<Member> self() {
+      return members.stream().filter(one -> one.name().equals(stats.agentName())).findAny();
+    }
+  }
 
   /** Checks the Serf agent; returns empty if it does not respond. */
   static Optional<Report> run(Settings settings, Findings found) {

@@ -9,9 +9,10 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -22,7 +23,7 @@ import java.util.function.LongPredicate;
 /** Runs all {@code doctor} checks in sequence, which takes a few seconds. Not thread-safe. */
 public final class Doctor {
   private final Settings settings;
-  private final ConfigStore configuration;
+  private final LocalStore configuration;
   private final Map<String, String> environment;
   private final Clock clock;
   private final LongPredicate isDaemonAlive;
@@ -36,7 +37,7 @@ public final class Doctor {
    */
   public Doctor(
       Settings settings,
-      ConfigStore configuration,
+      LocalStore configuration,
       Map<String, String> environment,
       Clock clock,
       LongPredicate isDaemonAlive) {
@@ -90,12 +91,11 @@ public final class Doctor {
         () ->
             status.problems(
                 settings, configuration, report.map(agent -> agent.stats().agentName())));
-    report.ifPresent(
-        agent -> {
-          AgentChecks.cluster(agent, found);
-          run("handlers", () -> status.handlers(settings, agent.stats()));
-          run("tags", () -> AgentChecks.tags(agent.stats(), catalog, found));
-        });
+    report.ifPresent(agent -> {
+      AgentChecks.cluster(agent, found);
+      run("handlers", () -> status.handlers(settings, agent.stats()));
+      run("tags", () -> AgentChecks.tags(agent.stats(), catalog, found));
+    });
     run(
         "watch",
         () ->
@@ -112,6 +112,7 @@ public final class Doctor {
     }
     run("network", () -> MachineChecks.network(settings, found));
     run(InboundPortCheck.SUBJECT, () -> InboundPortCheck.run(settings, report, found));
+    run("firewalld", () -> RestrictionChecks.run(Machine.local(), settings, report, found));
     if (!isDaemonless) {
       run("api socket", () -> SocketChecks.run(settings, found));
       run("dns", () -> MachineChecks.dns(settings, found));
@@ -119,6 +120,8 @@ public final class Doctor {
     run(
         SerfVersionCheck.SUBJECT,
         () -> SerfVersionCheck.run(Machine.local(), SerfStartCheck::output, found));
+    Optional<Path> docker = settings.get(SettingsTable.DOCKER_SOCKET);
+    run("versions", () -> TestedVersions.run(SerfStartCheck::output, docker, found));
     run("boot", () -> MachineChecks.boot(Path.of("/"), found));
     run("clock", () -> MachineChecks.clock(clock.instant(), confDir, found));
     return found.list();

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -119,7 +119,7 @@ final class FileChecks {
 
   /** Compares the files with the state of the cluster. */
   static void files(
-      Settings settings, ConfigStore configuration, AgentChecks.Report report, Findings found) {
+      Settings settings, LocalStore configuration, AgentChecks.Report report, Findings found) {
     List<FileSpec> files = FileSetting.specs(settings);
     FileStore store = Factories.store(notice -> {});
     Snapshot snapshot =

@@ -64,10 +64,9 @@ public final class Findings {
   void add(Check check) {
     if (check.result() == Result.OK
         || list.stream()
-            .noneMatch(
-                known ->
-                    known.finding().contains(check.finding())
-                        && known.result().compareTo(check.result()) >= 0)) {
+            .noneMatch(known ->
+                known.finding().contains(check.finding())
+                    && known.result().compareTo(check.result()) >= 0)) {
       list.add(check);
     }
   }
@@ -75,6 +74,12 @@ public final class Findings {
   /** Returns whether there is a finding about a subject. */
   boolean hasSubject(String subject) {
     return list.stream().anyMatch(check -> check.subject().equals(subject));
+  }
+
+  /** Returns whether a check of a subject has passed. */
+  boolean hasPassed(String subject) {
+    return list.stream()
+        .anyMatch(one -> one.subject().equals(subject) && one.result() == Result.OK);
   }
 
   /** Returns whether there is a finding with exactly this text. */

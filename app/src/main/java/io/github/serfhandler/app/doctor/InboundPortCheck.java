@@ -69,13 +69,12 @@ final class InboundPortCheck {
       return;
     }
     List<Member> members = agent.map(AgentChecks.Report::members).orElse(List.of());
-    String name = agent.map(report -> report.stats().agentName()).orElse("");
-    Member self = members.stream().filter(one -> one.name().equals(name)).findAny().orElse(null);
+    Member self = agent.flatMap(AgentChecks.Report::self).orElse(null);
     if (self == null || found.isReported("", ProblemCode.NODE_ADDRESS_LOST)) {
       notTested("the Serf agent is unavailable or has lost its address", found);
       return;
     }
-    Map<String, InetSocketAddress> candidates = candidates(settings, members, name);
+    Map<String, InetSocketAddress> candidates = candidates(settings, members, self.name());
     if (candidates.isEmpty()) {
       notTested("this node knows no other member with a peer port", found);
       return;
@@ -121,11 +120,9 @@ final class InboundPortCheck {
     // A restarted Serf agent has forgotten the tags, but nodes usually have the same peer port.
     settings
         .get(SettingsTable.PEER_LISTEN)
-        .ifPresent(
-            own ->
-                unlisted.forEach(
-                    (name, serf) ->
-                        ports.put(name, new InetSocketAddress(serf.getAddress(), own.getPort()))));
+        .ifPresent(own ->
+            unlisted.forEach((name, serf) ->
+                ports.put(name, new InetSocketAddress(serf.getAddress(), own.getPort()))));
     ports.keySet().retainAll(ports.keySet().stream().limit(CANDIDATES).toList());
     return ports;
   }
@@ -177,9 +174,8 @@ final class InboundPortCheck {
   static void report(
       Map<String, List<String>> blocked, InetSocketAddress serf, int peerPort, Findings found) {
     Map<String, List<String>> byPorts = new TreeMap<>();
-    blocked.forEach(
-        (name, ports) ->
-            byPorts.computeIfAbsent(String.join(", ", ports), same -> new ArrayList<>()).add(name));
+    blocked.forEach((name, ports) ->
+        byPorts.computeIfAbsent(String.join(", ", ports), same -> new ArrayList<>()).add(name));
     String host = Addresses.text(serf.getAddress());
     List<String> reaching = byPorts.remove("");
     if (reaching != null) {
@@ -193,16 +189,14 @@ final class InboundPortCheck {
                   serf.getPort(),
                   peerPort == 0 ? "" : ", " + peerPort + "/tcp"));
     }
-    byPorts.forEach(
-        (ports, names) ->
-            found.add(
-                new Findings.Check(
-                    reaching == null ? Findings.Result.FAIL : Findings.Result.WARN,
-                    SUBJECT,
-                    "%s cannot reach this machine at %s on %s"
-                        .formatted(Names.of(names), host, ports),
-                    "allow this traffic in the firewalls between all nodes",
-                    "")));
+    byPorts.forEach((ports, names) ->
+        found.add(
+            new Findings.Check(
+                reaching == null ? Findings.Result.FAIL : Findings.Result.WARN,
+                SUBJECT,
+                "%s cannot reach this machine at %s on %s".formatted(Names.of(names), host, ports),
+                "allow this traffic in the firewalls between all nodes",
+                "")));
     if (peerPort == 0) {
       found.skip(SUBJECT, "the peer port was not tested, because no daemon is listening on it");
     }

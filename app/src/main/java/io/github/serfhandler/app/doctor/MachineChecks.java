@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +40,16 @@ final class MachineChecks {
   private static final Instant OLDEST = Instant.parse("2026-01-01T00:00:00Z");
 
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** The files that {@code dns setup} tells users to write. */
+  private static final List<String> FORWARDING_FILES =
+      List.of(
+          "/etc/systemd/system/serf-dns.service",
+          "/etc/systemd/resolved.conf.d/serf-handler.conf",
+          "/etc/dnsmasq.d/serf-handler.conf",
+          "/etc/unbound/unbound.conf.d/serf-handler.conf",
+          "/etc/unbound/conf.d/serf-handler.conf");
+
   private static final int MAX_BYTES = 65_536;
   private static final long LOOKUP_SECONDS = 5;
 
@@ -67,10 +78,9 @@ final class MachineChecks {
 
   private static boolean isEnabled(Path root, String unit) {
     try (Stream<Path> folders = Files.list(root.resolve("etc/systemd/system"))) {
-      return folders.anyMatch(
-          folder ->
-              folder.toString().endsWith(".wants")
-                  && Files.isSymbolicLink(folder.resolve(unit + ".service")));
+      return folders.anyMatch(folder ->
+          folder.toString().endsWith(".wants")
+              && Files.isSymbolicLink(folder.resolve(unit + ".service")));
     } catch (IOException e) {
       return true; // There is no standard systemd layout, so do not warn.
     }
@@ -132,12 +142,11 @@ final class MachineChecks {
             SettingsTable.PEER_LISTEN, "peer port, requires the secret",
             SettingsTable.DNS_LISTEN, "DNS, no authentication",
             SettingsTable.DNS_BRIDGE, "DNS for containers, no authentication")
-        .forEach(
-            (setting, what) ->
-                settings
-                    .get(setting)
-                    .filter(listen -> !LocalPorts.isLoopback(listen))
-                    .ifPresent(listen -> open.add(settings.text(setting) + " (" + what + ")")));
+        .forEach((setting, what) ->
+            settings
+                .get(setting)
+                .filter(listen -> !LocalPorts.isLoopback(listen))
+                .ifPresent(listen -> open.add(settings.text(setting) + " (" + what + ")")));
     Collections.sort(open);
     found.ok(
         "network",
@@ -210,8 +219,16 @@ final class MachineChecks {
     }
     // This name always resolves to the local node.
     String name = "ns." + settings.value(SettingsTable.DNS_DOMAIN);
+    Optional<String> forwarding =
+        FORWARDING_FILES.stream().filter(file -> Files.exists(Path.of(file))).findFirst();
     if (resolves(name)) {
       found.ok("dns", "responds at " + hostPort + ", also through the resolver of this machine");
+    } else if (forwarding.isPresent()) {
+      found.warn(
+          "dns",
+          "the resolver of this machine cannot resolve %s, although %s exists"
+              .formatted(name, forwarding.get()),
+          "run serf-handler dns setup, and follow its instructions again");
     } else {
       found.ok(
           "dns",

@@ -32,9 +32,7 @@ final class RestartChecks {
       return;
     }
     settings.get().last("encrypt_key").ifPresent(key -> key(key, client, found));
-    report.members().stream()
-        .filter(member -> member.name().equals(node))
-        .forEach(self -> join(settings.get(), self, found));
+    report.self().ifPresent(self -> join(settings.get(), self, found));
   }
 
   /**
@@ -64,13 +62,12 @@ final class RestartChecks {
         .flatMap(settings::all)
         .filter(entry -> isOwn(entry.text(), self))
         .findFirst()
-        .ifPresent(
-            entry ->
-                found.warn(
-                    "join",
-                    "%s in %s contains this machine's own address (%s): if Serf starts before the network is up, it joins only itself and stays isolated"
-                        .formatted(entry.name(), entry.origin(), entry.text()),
-                    "remove this address from the list; the Serf agent does not need a restart"));
+        .ifPresent(entry ->
+            found.warn(
+                "join",
+                "%s in %s contains this machine's own address (%s): if Serf starts before the network is up, it joins only itself and stays isolated"
+                    .formatted(entry.name(), entry.origin(), entry.text()),
+                "remove this address from the list; the Serf agent does not need a restart"));
   }
 
   private static boolean isOwn(String text, Member self) {

@@ -132,15 +132,13 @@ record SerfSettings(List<Entry> entries) {
 
   private static void addFile(Path file, String origin, List<Entry> found) throws IOException {
     Map<String, JsonValue> members = JsonValue.parse(Files.readAllBytes(file)).asObject().members();
-    members.forEach(
-        (name, value) -> {
-          List<JsonValue> texts =
-              value instanceof JsonArray array ? array.elements() : List.of(value);
-          for (JsonValue text : texts) {
-            if (text instanceof JsonText) {
-              found.add(new Entry(name, text.asText(), origin));
-            }
-          }
-        });
+    members.forEach((name, value) -> {
+      List<JsonValue> texts = value instanceof JsonArray array ? array.elements() : List.of(value);
+      for (JsonValue text : texts) {
+        if (text instanceof JsonText) {
+          found.add(new Entry(name, text.asText(), origin));
+        }
+      }
+    });
   }
 }

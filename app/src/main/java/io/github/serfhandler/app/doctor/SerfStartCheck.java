@@ -189,11 +189,10 @@ public final class SerfStartCheck {
     return Stream.of("tcp", "udp")
         .filter(protocol -> isManaged && hasListener(protocol))
         .findFirst()
-        .map(
-            protocol ->
-                SerfLog.problem(
-                    "another program uses the port %d/%s".formatted(NodeFiles.SERF_PORT, protocol),
-                    SerfLog.FREE_PORT));
+        .map(protocol ->
+            SerfLog.problem(
+                "another program uses the port %d/%s".formatted(NodeFiles.SERF_PORT, protocol),
+                SerfLog.FREE_PORT));
   }
 
   private boolean hasListener(String protocol) {

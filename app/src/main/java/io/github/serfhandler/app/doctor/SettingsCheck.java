@@ -12,7 +12,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -40,7 +40,7 @@ public final class SettingsCheck {
 
   /** Returns one warning for each likely mistake. */
   public static List<String> warnings(
-      Settings settings, List<FileSpec> files, ConfigStore configuration) {
+      Settings settings, List<FileSpec> files, LocalStore configuration) {
     List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
     found.addAll(settings.misspeltVariables());
     found.addAll(ListenAddress.unusable(settings));
@@ -109,11 +109,10 @@ public final class SettingsCheck {
       Optional<Path> file = settings.get(setting);
       file.flatMap(TlsFiles::expiry)
           .filter(now::isAfter)
-          .ifPresent(
-              end ->
-                  found.add(
-                      "%s: %s: the certificate in %s expired at %s, so connections fail; renew it"
-                          .formatted(settings.origin(setting), setting, file.orElseThrow(), end)));
+          .ifPresent(end ->
+              found.add(
+                  "%s: %s: the certificate in %s expired at %s, so connections fail; renew it"
+                      .formatted(settings.origin(setting), setting, file.orElseThrow(), end)));
     }
     return found;
   }
@@ -170,7 +169,7 @@ public final class SettingsCheck {
    * respond.
    */
   private static List<String> unknownNames(
-      Settings settings, List<FileSpec> files, ConfigStore configuration) {
+      Settings settings, List<FileSpec> files, LocalStore configuration) {
     FileStore store = Factories.store(notice -> {});
     Snapshot snapshot;
     try (SerfClient client = Factories.client(settings)) {

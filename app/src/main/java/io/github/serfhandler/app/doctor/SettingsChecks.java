@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.diagnostics.DaemonlessNode;
+import io.github.serfhandler.app.handlers.HandlerSources;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.LocalPorts;
@@ -63,6 +64,9 @@ final class SettingsChecks {
     review.faults().forEach(fault -> found.fail("settings", fault, ""));
     review.failures().forEach(failure -> found.fail("settings", failure, ""));
     review.warnings().forEach(warning -> found.warn("settings", warning, ""));
+    HandlerSources.Review handlers = HandlerSources.review(settings);
+    handlers.errors().forEach(error -> found.fail("handlers", error, "correct it, and reload"));
+    handlers.warnings().forEach(warning -> found.warn("handlers", warning, ""));
   }
 
   private static void formerNames(

@@ -131,14 +131,13 @@ final class SourceCheck implements SourceFeed {
   private String git() {
     return checkout
         .filter(git -> !git.commit().isEmpty())
-        .map(
-            git ->
-                ", "
-                    + git
-                    + (git.fetched() == 0
-                        ? ""
-                        : ", fetched "
-                            + Instant.ofEpochMilli(git.fetched()).truncatedTo(ChronoUnit.SECONDS)))
+        .map(git ->
+            ", "
+                + git
+                + (git.fetched() == 0
+                    ? ""
+                    : ", fetched "
+                        + Instant.ofEpochMilli(git.fetched()).truncatedTo(ChronoUnit.SECONDS)))
         .orElse("");
   }
 

@@ -78,10 +78,9 @@ public final class StartingAgent {
         .map(ProcessHandle::info)
         .filter(process -> process.startInstant().filter(begin::isBefore).isPresent())
         .map(process -> List.of(process.arguments().orElse(new String[0])))
-        .anyMatch(
-            arguments ->
-                arguments.contains("agent")
-                    && arguments.stream().anyMatch(one -> paths.stream().anyMatch(one::endsWith)));
+        .anyMatch(arguments ->
+            arguments.contains("agent")
+                && arguments.stream().anyMatch(one -> paths.stream().anyMatch(one::endsWith)));
   }
 
   /** Returns the ID of the process that wrote a status file; -1 if there is no such file. */

@@ -9,7 +9,7 @@ import io.github.serfhandler.app.settings.DropIns;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.client.AgentStats;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
@@ -118,7 +118,7 @@ final class StatusChecks {
    *
    * @param self the name of this node; empty if its Serf agent does not respond
    */
-  void problems(Settings settings, ConfigStore configuration, Optional<String> self) {
+  void problems(Settings settings, LocalStore configuration, Optional<String> self) {
     long pid = StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE);
     boolean isDaemon = isAlive.test(pid);
     List<Problem> problems = List.of();

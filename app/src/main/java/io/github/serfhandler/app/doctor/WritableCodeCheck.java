@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.dev.Executables;
+import io.github.serfhandler.app.handlers.HandlerSources;
 import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
@@ -21,8 +22,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Finds programs, templates and handler jars named in the settings that are writable by a user
- * other than root or the daemon's user. Such a user can act with the daemon's privileges. Not
+ * Finds programs, templates and handlers named in the settings that are writable by a user other
+ * than root or the daemon's user. Such a user can act with the daemon's privileges. Not
  * thread-safe.
  *
  * <p>For a command, it checks the program, and also the script if the program is a common
@@ -58,6 +59,7 @@ record WritableCodeCheck(Map<String, String> environment, int user, Findings fou
       command("handlers.scripts", script.argv(), script.dir());
     }
     settings.value(SettingsTable.HANDLERS_JARS).forEach(jar -> file("handlers.jars", jar));
+    settings.get(SettingsTable.HANDLERS_DIR).ifPresent(this::sources);
     for (Rule rule : settings.value(SettingsTable.CONFIG_RULES)) {
       program("check of the rule for " + rule, rule.check());
       program("run of the rule for " + rule, rule.run());
@@ -72,6 +74,13 @@ record WritableCodeCheck(Map<String, String> environment, int user, Findings fou
       }
     } catch (SettingsException e) {
       // The files check reports this error.
+    }
+  }
+
+  private void sources(Path directory) {
+    file("handlers.dir", directory);
+    if (FilePermissions.otherWriter(directory, user).isEmpty()) {
+      HandlerSources.files(directory).forEach(source -> file("handlers.dir", source));
     }
   }
 
@@ -104,13 +113,12 @@ record WritableCodeCheck(Map<String, String> environment, int user, Findings fou
 
   private void file(String setting, Path file) {
     FilePermissions.otherWriter(file, user)
-        .ifPresent(
-            writer ->
-                found.warn(
-                    "permissions",
-                    "%s: serf-handler uses %s as %s, but %s"
-                        .formatted(setting, file, user == 0 ? "root" : "user " + user, writer),
-                    "make root the owner of the file and its directories, and remove write"
-                        + " permission for others (chown root, chmod go-w)"));
+        .ifPresent(writer ->
+            found.warn(
+                "permissions",
+                "%s: serf-handler uses %s as %s, but %s"
+                    .formatted(setting, file, user == 0 ? "root" : "user " + user, writer),
+                "make root the owner of the file and its directories, and remove write"
+                    + " permission for others (chown root, chmod go-w)"));
   }
 }

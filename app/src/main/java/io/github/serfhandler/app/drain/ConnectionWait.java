@@ -111,16 +111,13 @@ final class ConnectionWait {
   /** Returns a text such as "3 connections on lb1, 1 connection on lb2". */
   private String text(ToLongFunction<OpenConnections> kind) {
     List<String> parts = new ArrayList<>();
-    balancers.forEach(
-        (node, open) -> {
-          long count = kind.applyAsLong(open);
-          if (count > 0) {
-            parts.add(
-                count
-                    + (count == 1 ? " connection on " : " connections on ")
-                    + SafeText.escape(node));
-          }
-        });
+    balancers.forEach((node, open) -> {
+      long count = kind.applyAsLong(open);
+      if (count > 0) {
+        parts.add(
+            count + (count == 1 ? " connection on " : " connections on ") + SafeText.escape(node));
+      }
+    });
     return String.join(", ", parts);
   }
 }

@@ -233,9 +233,8 @@ public final class DrainWait {
       try {
         open = ask(awaited, hasDaemon);
         if (open.isEmpty()) {
-          standbys.forEach(
-              one ->
-                  invocation.note(one + " is a standby; it enters rotation when its check passes"));
+          standbys.forEach(one ->
+              invocation.note(one + " is a standby; it enters rotation when its check passes"));
           return ExitStatus.DONE;
         }
       } catch (SerfException e) {
@@ -473,15 +472,14 @@ public final class DrainWait {
       cluster
           .query(Queries.DRAIN_ACK.request(part), expected, /* isForAll= */ answers.isEmpty())
           .answers()
-          .forEach(
-              (node, answer) -> {
-                String text = answer.text();
-                if (expected.contains(node)
-                    && (OpenConnections.read(text).isPresent()
-                        || ResponseToken.NOT_YET.read(text).isPresent())) {
-                  responses.computeIfAbsent(node, any -> new ArrayList<>()).add(text);
-                }
-              });
+          .forEach((node, answer) -> {
+            String text = answer.text();
+            if (expected.contains(node)
+                && (OpenConnections.read(text).isPresent()
+                    || ResponseToken.NOT_YET.read(text).isPresent())) {
+              responses.computeIfAbsent(node, any -> new ArrayList<>()).add(text);
+            }
+          });
     }
     responses.forEach((node, texts) -> answers.put(node, DrainAckQuery.merge(texts, parts.size())));
   }

@@ -123,13 +123,12 @@ public final class Shutdown {
 
   private Future<?> start(Step step) {
     FutureTask<Boolean> task =
-        new FutureTask<>(
-            () -> {
-              try (SerfClient client = Factories.client(settings)) {
-                step.run(client);
-                return true;
-              }
-            });
+        new FutureTask<>(() -> {
+          try (SerfClient client = Factories.client(settings)) {
+            step.run(client);
+            return true;
+          }
+        });
     DaemonThreads.create("shutdown", task).start();
     return task;
   }

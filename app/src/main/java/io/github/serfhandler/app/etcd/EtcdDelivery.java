@@ -95,9 +95,8 @@ final class EtcdDelivery {
     Map<String, Payload> responses =
         queries.send(Queries.Config.STATUS.request(key.toString()).filterNodes(sample), sample);
     SortedMap<String, ConfigStatus> statuses = new TreeMap<>();
-    responses.forEach(
-        (node, response) ->
-            Queries.Config.STATUS.response(node, response).ifPresent(it -> statuses.put(node, it)));
+    responses.forEach((node, response) ->
+        Queries.Config.STATUS.response(node, response).ifPresent(it -> statuses.put(node, it)));
     SortedSet<String> silent = new TreeSet<>(sample);
     silent.removeAll(responses.keySet());
     Answers answers = new Answers(statuses, new TreeMap<>(), new TreeMap<>(), silent);

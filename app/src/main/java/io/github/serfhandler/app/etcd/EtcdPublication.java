@@ -88,14 +88,14 @@ public final class EtcdPublication {
       EtcdDelivery delivery) {
     long stored = newest.map(Version::number).orElse(-1L);
     long number = base + update.version().number();
-    if (newest.filter(update.version()::hasContentOf).isPresent()) {
+    if (watcher.id().isEmpty() || newest.filter(update.version()::hasContentOf).isPresent()) {
       return base;
     }
     long storedAt = holders(newest, answers).mapToLong(KeyStatus::time).min().orElse(0);
     if (storedAt < watcher.watchesSince()) {
       return stored > number ? stored : base;
     }
-    if (watcher.id().isEmpty() || holders(newest, answers).anyMatch(KeyStatus::fromStore)) {
+    if (holders(newest, answers).anyMatch(KeyStatus::fromStore)) {
       return base;
     }
     boolean isEarlier = storedAt < watcher.reportedAt();

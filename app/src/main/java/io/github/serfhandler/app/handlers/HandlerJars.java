@@ -7,6 +7,7 @@ import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.source.ConfigSourceProvider;
 import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.net.URLConnection;
@@ -51,6 +52,11 @@ final class HandlerJars {
       File[] files = path.toFile().listFiles((folder, name) -> name.endsWith(".jar"));
       if (files == null) {
         files = new File[] {path.toFile()};
+      }
+      if (files.length == 0 && !HandlerSources.files(path).isEmpty()) {
+        log.accept(
+            System.Logger.Level.WARNING,
+            path + " (in handlers.jars) has only source files; name it in handlers.dir instead");
       }
       Arrays.sort(files);
       jars.addAll(Arrays.asList(files));
@@ -126,6 +132,7 @@ final class HandlerJars {
       Throwable cause = e;
       while (cause.getCause() != null
           && (cause instanceof ServiceConfigurationError
+              || cause instanceof InvocationTargetException
               || cause instanceof ExceptionInInitializerError)) {
         cause = cause.getCause(); // Unwrap the exception that the user's code threw.
       }

@@ -6,12 +6,16 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.ConsumerHandler;
+import io.github.serfhandler.handler.Handler;
+import io.github.serfhandler.handler.HandlerException;
 import io.github.serfhandler.handler.HandlerProvider;
 import io.github.serfhandler.handler.ScriptHandler;
 import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.handler.SerfHandlerProxy;
+import java.lang.reflect.Constructor;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
@@ -37,8 +41,9 @@ public final class Handlers {
   }
 
   /**
-   * Registers all handlers in this order: those of {@code providers}, those of the jars, the
-   * built-in ones unless the role {@code default} already has a handler, and the scripts.
+   * Registers all handlers in this order: those of {@code providers}, those of the jars, those of
+   * the source files, the built-in ones, and the scripts. A jar's handler for the role {@code
+   * default} replaces both built-in handlers; a source file replaces only the one that it extends.
    *
    * @param providers the providers built into the program
    * @param isDaemon whether the process keeps running after the first event
@@ -63,8 +68,14 @@ public final class Handlers {
         }
       }
     }
-    if (!proxy.roles().contains(SerfHandlerProxy.DEFAULT)) {
+    boolean needsBuiltIns = !proxy.roles().contains(SerfHandlerProxy.DEFAULT);
+    if (settings.get(SettingsTable.HANDLERS_DIR).isPresent()) {
+      registerSources(proxy, settings, isDaemon, log);
+    }
+    if (needsBuiltIns && !hasDefault(proxy, ConsumerHandler.class)) {
       proxy.register(SerfHandlerProxy.DEFAULT, new ConsumerHandler());
+    }
+    if (needsBuiltIns && !hasDefault(proxy, ConfigHandler.class)) {
       proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
     }
     // Register scripts last, so that one for the default role adds to the built-in handlers instead
@@ -73,6 +84,53 @@ public final class Handlers {
       proxy.register(script.role(), new ScriptHandler(script));
     }
     return proxy;
+  }
+
+  private static boolean hasDefault(SerfHandlerProxy proxy, Class<? extends Handler> kind) {
+    boolean isFound = false;
+    for (Handler handler : proxy.handlersFor(List.of())) {
+      isFound |= kind.isInstance(handler);
+    }
+    return isFound;
+  }
+
+  private static void registerSources(
+      SerfHandlerProxy proxy,
+      Settings settings,
+      boolean isDaemon,
+      BiConsumer<System.Logger.Level, String> log) {
+    Compilation compiled = HandlerSources.load(settings);
+    for (String error : compiled.errors) {
+      log.accept(System.Logger.Level.ERROR, error + "; keeping the previous handlers");
+    }
+    for (String warning : compiled.warnings) {
+      log.accept(System.Logger.Level.WARNING, warning);
+    }
+    if (isDaemon && compiled.errors.isEmpty()) {
+      log.accept(System.Logger.Level.INFO, "loaded from handlers.dir: " + compiled.roles.keySet());
+    }
+    ClassLoader loader = compiled.loader();
+    for (Map.Entry<String, String> role : compiled.roles.entrySet()) {
+      String name = "the class " + role.getKey() + " in handlers.dir";
+      Class<?> type =
+          HandlerJars.call(Handlers.class, name, "load", () -> loader.loadClass(role.getKey()));
+      Object created = HandlerJars.call(type, name, "start", () -> create(type));
+      HandlerProvider provider =
+          role.getValue().isEmpty()
+              ? (HandlerProvider) created
+              : all -> all.register(role.getValue(), (Handler) created);
+      register(proxy, provider, name, log);
+    }
+  }
+
+  private static Object create(Class<?> type) throws ReflectiveOperationException {
+    for (Constructor<?> constructor : type.getDeclaredConstructors()) {
+      if (constructor.getParameterCount() == 0) {
+        constructor.setAccessible(true);
+        return constructor.newInstance();
+      }
+    }
+    throw new HandlerException("it has no constructor without arguments");
   }
 
   private static void register(

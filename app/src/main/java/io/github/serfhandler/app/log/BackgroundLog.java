@@ -7,6 +7,7 @@ import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
@@ -22,6 +23,7 @@ import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,15 +61,16 @@ public final class BackgroundLog extends OutputStream {
   @GuardedBy("this")
   private long missing;
 
-  @GuardedBy("this")
-  private long dropped;
+  private final LongAdder dropped = new LongAdder();
 
   /** When the write in progress began; null if no thread is writing. */
   @GuardedBy("this")
   private @Nullable Long busySince;
 
-  @GuardedBy("this")
-  private boolean hasEnded;
+  /** The thread that logs the last entry; null before {@link #endWith}. */
+  private volatile @Nullable Thread lastWriter;
+
+  private volatile boolean hasEnded;
 
   BackgroundLog(Scheduler scheduler, OutputStream target) {
     this.scheduler = scheduler;
@@ -89,33 +92,42 @@ public final class BackgroundLog extends OutputStream {
   }
 
   @Override
-  public synchronized void write(byte[] entry, int offset, int length) {
-    if (hasEnded) {
-      return;
-    }
-    if (missing > 0 || (bytes > 0 && bytes + length > MAX_BYTES)) {
-      missing++;
-      dropped++;
-    } else {
-      entries.add(Arrays.copyOfRange(entry, offset, offset + length));
-      bytes += length;
-    }
-    if (busySince == null) {
+  public void write(byte[] entry, int offset, int length) {
+    if (enqueue(entry, offset, length)) {
       try {
-        writer.execute(this::drain);
-        busySince = scheduler.nanoTime();
         starts.fire();
+        writer.execute(this::drain);
       } catch (OutOfMemoryError | RejectedExecutionException e) {
         drain(); // No thread can be started, and the log is needed to find out why.
       }
     }
   }
 
+  /** Queues or drops an entry, and returns whether the caller must start the writing. */
+  private synchronized boolean enqueue(byte[] entry, int offset, int length) {
+    if (hasEnded || (lastWriter != null && !Thread.currentThread().equals(lastWriter))) {
+      return false;
+    }
+    if (missing > 0 || (bytes > 0 && bytes + length > MAX_BYTES)) {
+      missing++;
+      dropped.increment();
+    } else {
+      entries.add(Arrays.copyOfRange(entry, offset, offset + length));
+      bytes += length;
+    }
+    if (busySince != null) {
+      return false;
+    }
+    busySince = scheduler.nanoTime();
+    return true;
+  }
+
   /**
    * Logs the last entry of a process that is about to exit. Later entries are discarded, also after
    * {@link #close}: they come from threads that the shutdown has interrupted but not waited for.
    */
-  public synchronized void endWith(Runnable lastEntry) {
+  public void endWith(Runnable lastEntry) {
+    lastWriter = Thread.currentThread();
     lastEntry.run();
     hasEnded = true;
   }
@@ -132,17 +144,20 @@ public final class BackgroundLog extends OutputStream {
   }
 
   /** Returns the next entry to write; null if there is none. */
-  private synchronized byte @Nullable [] next() {
-    byte[] entry = entries.poll();
-    if (entry != null) {
-      bytes -= entry.length;
-    } else if (missing > 0) {
-      entry = reportMissing(missing);
+  private byte @Nullable [] next() {
+    long count;
+    synchronized (this) {
+      byte[] entry = entries.poll();
+      busySince = entry == null && missing == 0 ? null : scheduler.nanoTime();
+      notifyAll();
+      if (entry != null) {
+        bytes -= entry.length;
+        return entry;
+      }
+      count = missing;
       missing = 0;
     }
-    busySince = entry == null ? null : scheduler.nanoTime();
-    notifyAll();
-    return entry;
+    return count == 0 ? null : reportMissing(count);
   }
 
   private byte[] reportMissing(long count) {
@@ -155,18 +170,21 @@ public final class BackgroundLog extends OutputStream {
 
   /** Returns a warning while a write does not return. */
   public synchronized List<Problem> problems() {
-    starts.track();
     return busySince != null && Reactions.isDue(busySince + STALLED_NANOS - scheduler.nanoTime())
         ? List.of(STALLED)
         : List.of();
   }
 
+  public Input problemChanges() {
+    return starts;
+  }
+
   /** Adds the number of dropped entries to the metrics. */
-  public synchronized void collect(MetricSink sink) {
+  public void collect(MetricSink sink) {
     sink.counter(
         "serf_handler_log_dropped_total",
         "Log messages that were dropped because the log was not being read.",
-        dropped);
+        dropped.sum());
   }
 
   /**

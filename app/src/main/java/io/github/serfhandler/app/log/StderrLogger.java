@@ -3,6 +3,7 @@ package io.github.serfhandler.app.log;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Locks;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -66,6 +67,7 @@ public final class StderrLogger implements System.Logger {
   @Override
   public void log(
       Level level, @Nullable ResourceBundle bundle, @Nullable String text, @Nullable Throwable e) {
+    Locks.checkNoneHeld("log");
     OutOfMemory.record(e);
     if (level != Level.ERROR && WorkerThread.isLackOfThreads(e)) {
       StderrLoggerFinder.incidents.accept(

@@ -83,11 +83,10 @@ public final class LockoutCheck {
         silent.remove(name);
       }
     }
-    unverified.forEach(
-        (doubt, names) ->
-            warnings.accept(
-                "cannot tell whether %s will keep the new key through a restart: %s; before Serf restarts there, make sure that it has a keyring_file with the same content as on this node, and no encrypt_key"
-                    .formatted(list(names), doubt)));
+    unverified.forEach((doubt, names) ->
+        warnings.accept(
+            "cannot tell whether %s will keep the new key through a restart: %s; before Serf restarts there, make sure that it has a keyring_file with the same content as on this node, and no encrypt_key"
+                .formatted(list(names), doubt)));
   }
 
   private void requireAllNodes(
@@ -144,23 +143,20 @@ public final class LockoutCheck {
 
   private void requireKeyringFiles(Stage stage, Map<String, MembershipReport> reports) {
     Map<String, Set<String>> faults = new TreeMap<>();
-    reports.forEach(
-        (name, report) ->
-            report
-                .keyring()
-                .map(state -> fault(stage, name, state))
-                .filter(fault -> !fault.isEmpty())
-                .ifPresent(
-                    fault -> faults.computeIfAbsent(fault, none -> new TreeSet<>()).add(name)));
+    reports.forEach((name, report) ->
+        report
+            .keyring()
+            .map(state -> fault(stage, name, state))
+            .filter(fault -> !fault.isEmpty())
+            .ifPresent(fault -> faults.computeIfAbsent(fault, none -> new TreeSet<>()).add(name)));
     if (!faults.isEmpty()) {
       throw failure(
           stage,
           faults.entrySet().stream()
-              .map(
-                  one ->
-                      list(one.getValue())
-                          + " could lose the new key at a restart, because "
-                          + one.getKey())
+              .map(one ->
+                  list(one.getValue())
+                      + " could lose the new key at a restart, because "
+                      + one.getKey())
               .collect(Collectors.joining("; ", "", "; then run: serf-handler rotate-keys")));
     }
   }
@@ -199,11 +195,10 @@ public final class LockoutCheck {
     }
     return report
         .keyring()
-        .map(
-            state ->
-                state.storage() == Storage.UNKNOWN
-                    ? "serf-handler has no keyring_file setting there"
-                    : "")
+        .map(state ->
+            state.storage() == Storage.UNKNOWN
+                ? "serf-handler has no keyring_file setting there"
+                : "")
         .orElse("serf-handler must be upgraded there");
   }
 

@@ -147,19 +147,18 @@ public record MemberChecks(NodeInstaller node, Keyring keyring) {
 
   private void claimName(Member self, InetSocketAddress member) throws InterruptedException {
     NameClaim claim = new NameClaim(self, keyring);
-    await(
-        () -> {
-          try {
-            RemoteMembers members = RemoteMembers.read(member, keyring.decoded());
-            Optional<String> obstacle = holder(claim, members);
-            if (obstacle.isEmpty()) {
-              claim.release(members, NameClaim.gossipPort(self));
-            }
-            return obstacle;
-          } catch (IOException e) {
-            return Optional.empty(); // Serf's own attempt reports the cause.
-          }
-        });
+    await(() -> {
+      try {
+        RemoteMembers members = RemoteMembers.read(member, keyring.decoded());
+        Optional<String> obstacle = holder(claim, members);
+        if (obstacle.isEmpty()) {
+          claim.release(members, NameClaim.gossipPort(self));
+        }
+        return obstacle;
+      } catch (IOException e) {
+        return Optional.empty(); // Serf's own attempt reports the cause.
+      }
+    });
   }
 
   /** Describes a holder of the name that may be gone, and fails for one that is running. */
@@ -169,10 +168,9 @@ public record MemberChecks(NodeInstaller node, Keyring keyring) {
     if (holder.filter(NameClaim.Holder::responds).isPresent()) {
       throw nameTaken(claim.self().name(), address.orElseThrow(), "");
     }
-    return address.map(
-        other ->
-            "the cluster lists the name %s at %s; if that is another machine, choose a name with --name"
-                .formatted(claim.self().name(), other));
+    return address.map(other ->
+        "the cluster lists the name %s at %s; if that is another machine, choose a name with --name"
+            .formatted(claim.self().name(), other));
   }
 
   /**

@@ -90,16 +90,15 @@ public final class MemberRemoval {
     List<Thread> threads = new ArrayList<>();
     while (threads.size() < Math.min(CONNECTIONS, names.size())) {
       Thread thread =
-          new Thread(
-              () -> {
-                try (SerfClient own = Factories.client(invocation.settings())) {
-                  for (String name = remaining.poll(); name != null; name = remaining.poll()) {
-                    forceLeave(own, name, prune);
-                  }
-                } catch (SerfException e) {
-                  failure.set(e);
-                }
-              });
+          new Thread(() -> {
+            try (SerfClient own = Factories.client(invocation.settings())) {
+              for (String name = remaining.poll(); name != null; name = remaining.poll()) {
+                forceLeave(own, name, prune);
+              }
+            } catch (SerfException e) {
+              failure.set(e);
+            }
+          });
       thread.setDaemon(true);
       thread.start();
       threads.add(thread);
@@ -128,14 +127,13 @@ public final class MemberRemoval {
     Set<String> nodes = new TreeSet<>();
     Set<String> remembered = new TreeSet<>();
     reportsAbout(names, this::reports)
-        .forEach(
-            (node, report) -> {
-              List<String> found = report.absent().stream().filter(names::contains).toList();
-              if (!found.isEmpty()) {
-                nodes.add(node);
-                remembered.addAll(found);
-              }
-            });
+        .forEach((node, report) -> {
+          List<String> found = report.absent().stream().filter(names::contains).toList();
+          if (!found.isEmpty()) {
+            nodes.add(node);
+            remembered.addAll(found);
+          }
+        });
     if (nodes.isEmpty()) {
       return true;
     }

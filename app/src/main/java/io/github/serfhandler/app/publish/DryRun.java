@@ -18,6 +18,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -29,8 +30,14 @@ import java.util.TreeMap;
  * effects it would have on them. Changes nothing. Not thread-safe.
  *
  * @param keyName the name of the key in the output
+ * @param printed the results in the last table, which is not repeated for the next key of a set
  */
-public record DryRun(Invocation invocation, ProductNodes cluster, LocalCopy local, String keyName) {
+public record DryRun(
+    Invocation invocation,
+    ProductNodes cluster,
+    LocalCopy local,
+    String keyName,
+    Map<String, Result> printed) {
   public static final Setting<Boolean> OPTION =
       Setting.ofSwitch(
           "--dry-run",
@@ -39,17 +46,17 @@ public record DryRun(Invocation invocation, ProductNodes cluster, LocalCopy loca
   private static final String REJECTS = "rejects";
 
   /** A node's verdict: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
-  private record Result(String word, String reason) implements ResultTable.Result {}
+  record Result(String word, String reason) implements ResultTable.Result {}
 
   /**
    * Prints what an update would do, and fails if a node would reject it.
    *
    * @param isUnchanged whether the nodes already have its content
-   * @param earlier the nodes whose older release does not support the preview query
+   * @param before the responses to an earlier query; its silent nodes are not waited for again
    */
-  int run(Update update, boolean isUnchanged, boolean showsDifference, Set<String> earlier)
+  int run(Update update, boolean isUnchanged, boolean showsDifference, ProductNodes.Answers before)
       throws InterruptedException {
-    SortedMap<String, Result> results = isUnchanged ? new TreeMap<>() : ask(update, earlier);
+    SortedMap<String, Result> results = isUnchanged ? new TreeMap<>() : ask(update, before);
     List<String> difference = showsDifference && !isUnchanged ? difference(update) : List.of();
 
     if (invocation.value(Rows.FORMAT)) {
@@ -65,7 +72,9 @@ public record DryRun(Invocation invocation, ProductNodes cluster, LocalCopy loca
           isUnchanged
               ? ResultTable.unchanged(keyName, update)
               : "would publish " + keyName + " " + update.version() + " (dry run)");
-      if (!results.isEmpty()) {
+      if (!results.isEmpty() && !results.equals(printed)) {
+        printed.clear();
+        printed.putAll(results);
         ResultTable.grouped(results, any -> false).printTable(invocation.out());
       }
     }
@@ -87,7 +96,8 @@ public record DryRun(Invocation invocation, ProductNodes cluster, LocalCopy loca
         LocalCopy.lines(update.content()));
   }
 
-  private SortedMap<String, Result> ask(Update update, Set<String> earlier) {
+  private SortedMap<String, Result> ask(Update update, ProductNodes.Answers before) {
+    Set<String> earlier = before.earlier();
     Publisher.Message unused = cluster.messageOf(update); // Fails if the update is too long.
     SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedSet<String> asked = ProductNodes.names();
@@ -102,6 +112,7 @@ public record DryRun(Invocation invocation, ProductNodes cluster, LocalCopy loca
         asked.add(node);
       }
     }
+    asked.removeAll(before.silent());
     Optional<String> signature =
         cluster
             .signer(ProductNodes.Answers.NONE)

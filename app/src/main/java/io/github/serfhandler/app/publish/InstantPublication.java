@@ -5,8 +5,8 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigMessage;
@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 final class InstantPublication {
   private final Invocation invocation;
   private final ProductNodes cluster;
-  private final ConfigStore store;
+  private final LocalStore store;
   private final Update update;
   private final NodeResults results;
   private final StorageCheck storage;

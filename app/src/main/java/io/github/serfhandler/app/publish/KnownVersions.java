@@ -3,8 +3,8 @@ package io.github.serfhandler.app.publish;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  */
 record KnownVersions(Key key, Optional<Version> newest, NextVersion next, boolean isUnknown) {
   /** Returns the versions in this node's files. */
-  static KnownVersions of(ConfigStore store, Key key) throws InterruptedException {
+  static KnownVersions of(LocalStore store, Key key) throws InterruptedException {
     return new KnownVersions(
         key, store.newest(key), NextVersion.of(store, key), /* isUnknown= */ false);
   }

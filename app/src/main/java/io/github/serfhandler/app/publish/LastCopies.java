@@ -8,7 +8,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.Names;
@@ -35,7 +35,7 @@ public final class LastCopies {
   public static void warnBeforeLeave(Invocation invocation, SerfClient client, Duration timeout)
       throws InterruptedException {
     try {
-      ConfigStore store = invocation.configStore();
+      LocalStore store = invocation.configStore();
       Set<String> products = new TreeSet<>();
       Factories.replica(invocation.settings(), store).status("", store.products()).stream()
           .flatMap(status -> status.products().stream())
@@ -79,12 +79,8 @@ public final class LastCopies {
   private static Set<String> withoutCopy(
       Set<String> products, ProductNodes cluster, Set<String> nodes, Duration timeout) {
     Set<String> sample = new TreeSet<>();
-    products.forEach(
-        product ->
-            cluster.of(product).stream()
-                .filter(nodes::contains)
-                .limit(SAMPLE)
-                .forEach(sample::add));
+    products.forEach(product ->
+        cluster.of(product).stream().filter(nodes::contains).limit(SAMPLE).forEach(sample::add));
     Set<String> rest = new TreeSet<>(nodes);
     rest.removeAll(sample);
     Set<String> missing = new TreeSet<>(products);
@@ -98,10 +94,9 @@ public final class LastCopies {
               .filter(one -> one.getValue().more())
               .map(Map.Entry::getKey)
               .toList();
-      missing.removeIf(
-          product ->
-              hasKeys(product, answers)
-                  || hasKeys(product, cluster.askOnly(product, truncated, timeout)));
+      missing.removeIf(product ->
+          hasKeys(product, answers)
+              || hasKeys(product, cluster.askOnly(product, truncated, timeout)));
     }
     return missing;
   }

@@ -7,10 +7,10 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -45,7 +45,7 @@ public final class LocalCopy {
 
   private final Invocation invocation;
   private final Settings settings;
-  private final ConfigStore store;
+  private final LocalStore store;
 
   /** Opens the copy in the configuration directory. Warnings go to standard error. */
   public LocalCopy(Invocation invocation) {
@@ -54,7 +54,7 @@ public final class LocalCopy {
     this.store = invocation.configStore();
   }
 
-  public ConfigStore store() {
+  public LocalStore store() {
     return store;
   }
 
@@ -199,11 +199,18 @@ public final class LocalCopy {
    * pointless.
    */
   public void checkSchemas(Key key, JsonObject content) throws InterruptedException {
-    Optional<String> reason = Factories.rules(settings).forAuthor().violation(key, content);
+    Optional<String> reason = schemaViolation(key, content);
     if (reason.isPresent()) {
-      throw new FailedException(
-          "%s was not published: this node rejects it: %s".formatted(key, reason.get()));
+      throw new FailedException("%s was not published: %s".formatted(key, reason.get()));
     }
+  }
+
+  /** Returns why one of this node's schemas rejects the content. */
+  public Optional<String> schemaViolation(Key key, JsonObject content) throws InterruptedException {
+    return Factories.rules(settings)
+        .forAuthor()
+        .violation(key, content)
+        .map(reason -> "this node rejects it: " + reason);
   }
 
   /** Returns the newest version with that number; fails if it is not kept. */

@@ -12,8 +12,11 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.ProgressWait;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.ConfigStatus.ProductStatus;
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
@@ -105,6 +108,9 @@ final class NodeResults {
   /** The result of each awaited node, by node name. */
   private final SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
 
+  /** The digests of the product that each node has reported while it was asked about a set. */
+  private final Map<String, Set<String>> digests = new HashMap<>();
+
   /** The nodes that responded just before the update, and are thus slow rather than stopped. */
   private Set<String> running = Set.of();
 
@@ -159,6 +165,16 @@ final class NodeResults {
 
     static Result stored(String reason) {
       return new Result("stored", "stored, but " + Progress.decode(reason).text(), FETCH_TIMEOUT);
+    }
+
+    /**
+     * Returns the result for a node that has stored the update, and is not applying it normally.
+     */
+    static Result stuck(String reason) {
+      return ResponseToken.FAILED
+          .read(reason)
+          .map(cause -> new Result("stored", stored(cause).reason, Duration.ZERO))
+          .orElseGet(() -> stored(reason));
     }
 
     /** Returns whether this result can still change. */
@@ -253,18 +269,17 @@ final class NodeResults {
             /* isForAll= */ true);
     found
         .answers()
-        .forEach(
-            (node, answer) -> {
-              String text = answer.text();
-              Result result =
-                  text.equals(ResponseToken.CONFLICT)
-                      ? Result.CONFLICT
-                      : ResponseToken.PENDING
-                          .read(text)
-                          .map(Result::stored)
-                          .orElseGet(() -> result(node, ProductNodes.firstLine(answer)));
-              results.computeIfPresent(node, (name, silent) -> result);
-            });
+        .forEach((node, answer) -> {
+          String text = answer.text();
+          Result result =
+              text.equals(ResponseToken.CONFLICT)
+                  ? Result.CONFLICT
+                  : ResponseToken.PENDING
+                      .read(text)
+                      .map(Result::stored)
+                      .orElseGet(() -> result(node, ProductNodes.firstLine(answer)));
+          results.computeIfPresent(node, (name, silent) -> result);
+        });
     found.busy().forEach((node, reason) -> results.put(node, Result.busy(reason)));
   }
 
@@ -334,16 +349,17 @@ final class NodeResults {
    * Records the progress, and returns the nodes that have no final result and have not timed out.
    */
   private Set<String> missing() {
-    wait.done(results.values().stream().mapToInt(Result::steps).sum());
+    // A node that gets a set key by key makes progress with each, but at most once for each key.
+    int size = ChangeSetId.ofKey(update.key().name()).map(ChangeSetId::size).orElse(0);
+    int keys = digests.values().stream().mapToInt(seen -> Math.min(size, seen.size())).sum();
+    wait.done(keys + results.values().stream().mapToInt(Result::steps).sum());
     Set<String> missing = ProductNodes.names();
-    results.forEach(
-        (node, result) -> {
-          boolean isSlow = result.equals(Result.NO_ANSWER) && running.contains(node);
-          if (result.isPending()
-              && !wait.isOver(isSlow ? FETCH_TIMEOUT : result.defaultTimeout())) {
-            missing.add(node);
-          }
-        });
+    results.forEach((node, result) -> {
+      boolean isSlow = result.equals(Result.NO_ANSWER) && running.contains(node);
+      if (result.isPending() && !wait.isOver(isSlow ? FETCH_TIMEOUT : result.defaultTimeout())) {
+        missing.add(node);
+      }
+    });
     return missing;
   }
 
@@ -370,16 +386,31 @@ final class NodeResults {
   }
 
   private void ask(Set<String> nodes, long start) {
+    boolean isSet = ChangeSetId.ofKey(update.key().name()).isPresent();
+    Set<String> asked = new HashSet<>(nodes);
+    if (isSet) {
+      asked.add(cluster.self());
+    }
     ProductNodes.Answers answers =
-        cluster.ask(update.key(), nodes, limit(start)).knowing(Optional.of(update.version()));
+        cluster.ask(update.key(), asked, limit(start)).knowing(Optional.of(update.version()));
+    Map<String, ProductStatus> rows =
+        isSet ? cluster.products(update.key().product(), answers) : Map.of();
+    rows.forEach(
+        (node, row) -> digests.computeIfAbsent(node, any -> new HashSet<>()).add(row.digest()));
     for (String node : nodes) { // Other nodes already have their results.
       ConfigStatus status = answers.statuses().get(node);
       String error = answers.errors().getOrDefault(node, "");
       String work = answers.busy().get(node);
       int missed = answers.silent().contains(node) ? missedPolls.getOrDefault(node, 0) + 1 : 0;
       missedPolls.put(node, missed);
+      ProductStatus row = rows.get(node);
       if (status != null) {
-        results.put(node, result(status.key()));
+        boolean isKnown =
+            status
+                .key()
+                .filter(key -> key.version().isPresent() || !key.reason().isEmpty())
+                .isPresent();
+        results.put(node, isKnown || row == null ? result(status.key()) : result(row));
       } else if (work != null) {
         results.put(node, Result.busy(work));
       } else if (!error.isEmpty()) {
@@ -388,6 +419,18 @@ final class NodeResults {
         results.put(node, Result.NO_ANSWER);
       }
     }
+  }
+
+  /**
+   * Returns the result of a node that cannot confirm a change set: it is older, has no daemon, or
+   * has later versions of some keys. It must then have had the same keys as the publishing node.
+   */
+  private Result result(ProductStatus row) {
+    if (!digests.getOrDefault(cluster.self(), Set.of()).contains(row.digest())) {
+      return Result.behind(
+          row.reason().isEmpty() ? "the node does not have all keys yet" : row.reason());
+    }
+    return row.reason().isEmpty() ? Result.APPLIED : Result.stored(row.reason());
   }
 
   private Result result(Optional<KeyStatus> key) {
@@ -402,7 +445,7 @@ final class NodeResults {
     if (version.isPresent() && !update.version().isNewerThan(version.get())) {
       return reason.isEmpty() || key.get().rejected().isPresent()
           ? Result.APPLIED
-          : key.get().isPlanned() ? Result.planned(reason) : Result.stored(reason);
+          : key.get().isPlanned() ? Result.planned(reason) : Result.stuck(reason);
     }
     if (key.get().isFetching()) {
       return Result.FETCHING;
@@ -477,7 +520,7 @@ final class NodeResults {
     if (results.values().stream().allMatch(one -> done.contains(one) || one.isInProgress())) {
       throw new Publication.UnconfirmedException(
           "%d of %d nodes are still applying the change and continue in the background; see: %s; to wait longer, increase --timeout"
-              .formatted(open, results.size(), LocalCopy.command("status", update.key())));
+              .formatted(open, results.size(), command("status")));
     }
     boolean hasFailed =
         results.values().stream().anyMatch(one -> one.isStored() && !one.isInProgress());
@@ -486,8 +529,21 @@ final class NodeResults {
             .formatted(
                 open,
                 results.size(),
-                LocalCopy.command("status", update.key()),
-                hasFailed ? "; or roll back: " + LocalCopy.command("rollback", update.key()) : "");
+                command("status"),
+                hasFailed ? "; or roll back: " + command("rollback") : "");
     throw isStored ? new Publication.UnconfirmedException(message) : new FailedException(message);
+  }
+
+  /** Returns the command line of a {@code config} subcommand for the key or the change set. */
+  private String command(String name) {
+    Key key = update.key();
+    return ChangeSetId.ofKey(key.name())
+        .map(set ->
+            "serf-handler config %s %s%s"
+                .formatted(
+                    name,
+                    key.product(),
+                    name.equals("rollback") && set.size() > 0 ? " --set=" + set.name() : ""))
+        .orElse(LocalCopy.command(name, key));
   }
 }

@@ -28,6 +28,8 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.ConfigStatus.ProductStatus;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
@@ -95,6 +97,9 @@ public final class ProductNodes {
    * together with it.
    */
   private final Set<String> neverResponded = new HashSet<>();
+
+  /** The nodes that were silent earlier in this command, so that no further key waits for them. */
+  final Set<String> knownSilent = new HashSet<>();
 
   /** The nodes that {@link #withUntagged} has found, by product. */
   private final Map<String, Set<String>> untagged = new HashMap<>();
@@ -168,6 +173,14 @@ public final class ProductNodes {
       return next;
     }
 
+    /** Returns the first node that requires a rolling update for the key of the query. */
+    Optional<String> requiringRollout() {
+      return statuses.entrySet().stream()
+          .filter(answer -> answer.getValue().isRolling())
+          .map(Map.Entry::getKey)
+          .findFirst();
+    }
+
     /** Returns the nodes on which serf-handler has responded, even if not with a status. */
     SortedSet<String> responding() {
       SortedSet<String> nodes = names(errors.keySet());
@@ -234,6 +247,26 @@ public final class ProductNodes {
     return agent.tags().containsKey(Publisher.PEER_TAG) && !isDaemonStopped();
   }
 
+  boolean hasPeerPort(String node) {
+    return catalog.node(node).filter(one -> one.tags().containsKey(Publisher.PEER_TAG)).isPresent();
+  }
+
+  /**
+   * Returns the status of a product on the nodes that have responded about a change set. Older
+   * releases do not include it, and are asked again.
+   */
+  Map<String, ProductStatus> products(String product, Answers ofSet) {
+    Map<String, ConfigStatus> statuses = new HashMap<>(ofSet.statuses);
+    Set<String> older = new HashSet<>(statuses.keySet());
+    older.removeIf(node -> !Objects.requireNonNull(statuses.get(node)).products().isEmpty());
+    if (!older.isEmpty()) {
+      statuses.putAll(askOnly(product, older, Duration.ZERO).statuses);
+    }
+    Map<String, ProductStatus> rows = new HashMap<>();
+    statuses.forEach((node, status) -> status.products().forEach(row -> rows.put(node, row)));
+    return rows;
+  }
+
   private boolean isDaemonStopped() {
     return new AgentClient(invocation.settings())
         .saved(ChangeLogger.STATUS_FILE, false, ChangeLogger::isStopped);
@@ -268,10 +301,12 @@ public final class ProductNodes {
     Collection<NodeStatus> statuses = found.decode(Queries.STATUS).values();
     List<RolloutProgress> all =
         statuses.stream().flatMap(status -> status.rollouts().stream()).toList();
+    Key set = new Key(key.product(), ConfigStore.CHANGE_SET);
     boolean mayBeOmitted =
         all.stream().noneMatch(one -> one.key().equals(key))
-            && statuses.stream()
-                .anyMatch(one -> one.flags().contains(NodeStatus.Flag.ROLLOUTS_OMITTED));
+            && (all.stream().anyMatch(one -> one.key().equals(set))
+                || statuses.stream()
+                    .anyMatch(one -> one.flags().contains(NodeStatus.Flag.ROLLOUTS_OMITTED)));
     return statuses.isEmpty() || mayBeOmitted ? Optional.empty() : Optional.of(all);
   }
 
@@ -341,8 +376,14 @@ public final class ProductNodes {
    */
   Answers queryBeforeChange(Key key, Duration timeout) {
     SortedSet<String> nodes = of(key.product());
+    if (!knownSilent.containsAll(nodes)) {
+      nodes.removeAll(knownSilent);
+    }
     if (!serfOnly().containsAll(nodes) && !neverResponded.containsAll(nodes)) {
-      return withUntagged(key, ask(key.toString(), nodes, timeout));
+      Answers answers = ask(key.toString(), nodes, timeout);
+      answers.silent.addAll(knownSilent);
+      answers.silent.removeAll(answers.responding());
+      return withUntagged(key, answers);
     }
     expect(nodes);
     Answers answers = ask(key.toString(), nodes, timeout);
@@ -387,13 +428,12 @@ public final class ProductNodes {
   /** Returns the nodes whose response to the survey does not rule out a product. */
   private Set<String> surveyedHolders(String product) {
     Set<String> found = survey.responding();
-    survey.statuses.forEach(
-        (node, status) -> {
-          if (!status.more()
-              && status.products().stream().noneMatch(row -> row.product().equals(product))) {
-            found.remove(node);
-          }
-        });
+    survey.statuses.forEach((node, status) -> {
+      if (!status.more()
+          && status.products().stream().noneMatch(row -> row.product().equals(product))) {
+        found.remove(node);
+      }
+    });
     return found;
   }
 
@@ -691,11 +731,10 @@ public final class ProductNodes {
   Optional<SigningKey> signer(Answers answers) {
     Settings settings = invocation.settings();
     return Factories.signingKey(settings)
-        .map(
-            key ->
-                hasLegacyNodes && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
-                    ? key.withoutCluster()
-                    : identity(answers).map(key::forCluster).orElse(key));
+        .map(key ->
+            hasLegacyNodes && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
+                ? key.withoutCluster()
+                : identity(answers).map(key::forCluster).orElse(key));
   }
 
   /**

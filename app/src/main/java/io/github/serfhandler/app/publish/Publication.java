@@ -32,10 +32,11 @@ import io.github.serfhandler.util.FreeText;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,14 +47,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Publication {
 
-  static final Setting<Long> VERSION =
+  public static final Setting<Long> VERSION =
       Setting.option(
           "--version",
           ValueTypes.version(),
           null,
           "version number to publish (default: the newest plus one)");
 
-  private static final Setting<Boolean> ALL_AT_ONCE =
+  static final Setting<Boolean> ALL_AT_ONCE =
       Setting.ofSwitch(
           "--all-at-once", "change all nodes at once, even if config.rolling is required");
 
@@ -64,13 +65,24 @@ public final class Publication {
           null,
           "reason for the change; config history shows its first line (short: -m)");
 
-  /** Lets an import replace newer values. */
-  static final Setting<Boolean> FORCE =
-      Setting.ofSwitch("--force", "also overwrite values that were changed after the export");
+  /** Lets an import, or the rollback of a change set, replace newer values. */
+  public static final Setting<Boolean> FORCE =
+      Setting.ofSwitch("--force", "also overwrite values that were changed since");
 
   /** The options of an import. */
   public static final List<Setting<?>> IMPORT_OPTIONS =
-      List.of(FORCE, DryRun.OPTION, MESSAGE, NodeResults.WAIT, NodeResults.TIMEOUT, ALL_AT_ONCE);
+      Stream.of(
+              List.of(
+                  FORCE,
+                  DryRun.OPTION,
+                  MESSAGE,
+                  NodeResults.WAIT,
+                  NodeResults.TIMEOUT,
+                  ALL_AT_ONCE,
+                  RollingPublication.ROLLING),
+              RollingPublication.OPTIONS)
+          .<Setting<?>>flatMap(List::stream)
+          .toList();
 
   /** The options of a command that publishes. */
   public static final List<Setting<?>> OPTIONS =
@@ -165,7 +177,7 @@ public final class Publication {
       Optional<Version> base,
       List<String> lines)
       throws InterruptedException {
-    boolean isRolling = checkOptions(invocation);
+    boolean unused = checkOptions(invocation);
     if (content.isPresent()) {
       requireNoPair(invocation, key);
     }
@@ -176,31 +188,65 @@ public final class Publication {
         lines.forEach(invocation::print);
         invocation.out().flush();
       }
-      if (invocation.value(DryRun.OPTION)) {
-        return publication.preview(plan, lines.isEmpty());
-      }
-      return isRolling && !plan.isUnchanged
-          ? RollingPublication.run(invocation, client, publication.cluster, plan.update)
-          : publication.send(plan);
+      return publication.run(plan, lines.isEmpty(), client);
     }
   }
 
   /**
    * Publishes an imported key. The caller adds the name of the key to error messages.
    *
+   * @param silent the nodes that have not responded about the import's product
    * @throws OutdatedException if the nodes have a value that only {@code --force} replaces
    */
-  public static int runImport(Invocation invocation, String command, ImportedKey saved)
+  static void runImport(
+      Invocation invocation, String command, ImportedKey saved, Set<String> silent)
       throws InterruptedException {
-    boolean unused = checkOptions(invocation);
     try (SerfClient client = Factories.client(invocation.settings())) {
-      Publication publication = new Publication(invocation, command, Optional.empty(), client);
-      publication.imported = saved;
-      Plan plan = publication.plan(saved.key(), Optional.of(saved.content()));
-      return invocation.value(DryRun.OPTION)
-          ? publication.preview(plan, true)
-          : publication.send(plan);
+      Publication publication = ofImport(invocation, command, saved, silent, client);
+      int unused = publication.run(publication.plan(saved.key(), saved.content()), true, client);
     }
+  }
+
+  private static Publication ofImport(
+      Invocation invocation,
+      String command,
+      ImportedKey saved,
+      Set<String> silent,
+      SerfClient client) {
+    Publication publication = new Publication(invocation, command, Optional.empty(), client);
+    publication.imported = saved;
+    publication.cluster.knownSilent.addAll(silent);
+    return publication;
+  }
+
+  /** Returns the update for an imported key; null if it is unchanged, as the consumer is told. */
+  static @Nullable Update planImport(
+      Invocation invocation,
+      String command,
+      ImportedKey saved,
+      Set<String> silent,
+      SerfClient client,
+      Consumer<Update> unchanged)
+      throws InterruptedException {
+    Publication publication = ofImport(invocation, command, saved, silent, client);
+    Plan plan = publication.plan(saved.key(), saved.content());
+    if (plan.isUnchanged) {
+      unchanged.accept(plan.update);
+    }
+    return plan.isUnchanged ? null : plan.update;
+  }
+
+  private int run(Plan plan, boolean showsDifference, SerfClient client)
+      throws InterruptedException {
+    if (invocation.value(DryRun.OPTION)) {
+      return preview(plan, showsDifference);
+    } else if (plan.isUnchanged || !invocation.value(RollingPublication.ROLLING)) {
+      return send(plan);
+    } else if (imported != null && plan.update.isDeletion()) {
+      throw new FailedException(
+          "only a node that stores the product can delete a key with --rolling");
+    }
+    return RollingPublication.run(invocation, client, cluster, plan.update);
   }
 
   /** Returns the deletion that {@link #run} would publish, after the same checks. */
@@ -214,8 +260,8 @@ public final class Publication {
   private int preview(Plan plan, boolean showsDifference) throws InterruptedException {
     plan.known.storage.requireReceiver();
     plan.known.storage.warnIfOnlyEphemeral(plan.update);
-    return new DryRun(invocation, cluster, local, name(plan))
-        .run(plan.update, plan.isUnchanged, showsDifference, plan.known.answers.earlier());
+    return new DryRun(invocation, cluster, local, name(plan), new HashMap<>())
+        .run(plan.update, plan.isUnchanged, showsDifference, plan.known.answers);
   }
 
   /** Returns the name of the key for the output. */
@@ -254,8 +300,8 @@ public final class Publication {
       }
       KnownVersions versions = KnownVersions.of(local.store(), update.key());
       base.ifPresent(versions::checkBase);
-      if (imported != null && !invocation.value(FORCE)) {
-        imported.checkReplaces(taken.get());
+      if (imported != null) {
+        imported.checkReplaces(taken.get(), invocation);
       }
       update = cluster.sign(update.withNumber(versions.next().number()), plan.known.answers);
     }
@@ -292,7 +338,7 @@ public final class Publication {
   }
 
   /** Checks the options for conflicts, and returns whether a rolling update was requested. */
-  private static boolean checkOptions(Invocation invocation) {
+  public static boolean checkOptions(Invocation invocation) {
     boolean isRolling = invocation.value(RollingPublication.ROLLING);
     for (Setting<?> option :
         List.of(NodeResults.TIMEOUT, NodeResults.WAIT_FOR, NodeResults.NODES, NodeResults.TAG)) {
@@ -377,8 +423,8 @@ public final class Publication {
         return new Plan(same, true, known);
       }
     }
-    if (imported != null && !invocation.value(FORCE)) {
-      newest.ifPresent(imported::checkReplaces);
+    if (imported != null && newest.isPresent()) {
+      imported.checkReplaces(newest.get(), invocation);
     }
     if (!isSame && !invocation.value(RollingPublication.ROLLING)) {
       checkRollingNotRequired(key, content.isEmpty(), answers);
@@ -400,20 +446,22 @@ public final class Publication {
     return invocation.value(RollingPublication.ROLLING) ? next.rollingNumber() : next.number();
   }
 
-  /**
-   * Adds the author and the message to an update. Warns if a message is truncated or will not reach
-   * all nodes.
-   */
-  private Update withAuthor(Update signed, Set<String> earlier) {
+  /** Returns the author and the message of a change, and warns if the message is truncated. */
+  static Authorship author(Invocation invocation, ProductNodes cluster) {
     String subject = FreeText.firstLine(invocation.given(MESSAGE).orElse("")).strip();
     String message = FreeText.truncate(subject, Authorship.MAX_LENGTH);
     if (!message.equals(subject)) {
-      invocation.warn(
+      invocation.warnOnce(
           "the history keeps only the first %d characters of the message"
               .formatted(Authorship.MAX_LENGTH));
     }
-    Update update = signed.with(new Authorship(Invocation.user() + "@" + cluster.self(), message));
-    if (message.isEmpty()) {
+    return new Authorship(Invocation.user() + "@" + cluster.self(), message);
+  }
+
+  /** Adds the authorship to an update, and warns if a message will not reach all nodes. */
+  private Update withAuthor(Update signed, Set<String> earlier) {
+    Update update = signed.with(author(invocation, cluster));
+    if (update.authorship().message().isEmpty()) {
       return update;
     }
     if (Authorship.of(JsonValue.parse(cluster.messageOf(update).payload().bytes()))
@@ -438,15 +486,13 @@ public final class Publication {
     Optional<String> node =
         Factories.replica(settings, local.store()).requiresRollout(key)
             ? Optional.of(cluster.self())
-            : answers.statuses().entrySet().stream()
-                .filter(answer -> answer.getValue().isRolling())
-                .map(Map.Entry::getKey)
-                .findFirst();
+            : answers.requiringRollout();
     if (node.isPresent()) {
       String reason = "%s requires rolling updates".formatted(node.get());
       if (imported != null) {
         throw new FailedException(
-            "%s; publish it with --rolling, or run: %s --all-at-once".formatted(reason, command));
+            "%s; run: %s --rolling; in an emergency, use --all-at-once instead"
+                .formatted(reason, command));
       }
       throw new FailedException(
           isDeletion

@@ -201,14 +201,13 @@ public final class Purge {
     Set<String> members = cluster.of(key.product());
     cluster
         .explainMissingAnswers(open)
-        .forEach(
-            (node, reason) ->
-                results.put(
-                    node,
-                    reason.equals(ProductNodes.OLDER) && !members.contains(node)
-                        ? Result.OLDER
-                        : new Result(
-                            "silent", reason.replace(ProductNodes.OLDER, "no response in time"))));
+        .forEach((node, reason) ->
+            results.put(
+                node,
+                reason.equals(ProductNodes.OLDER) && !members.contains(node)
+                    ? Result.OLDER
+                    : new Result(
+                        "silent", reason.replace(ProductNodes.OLDER, "no response in time"))));
   }
 
   /** Queries the open nodes, updates both collections, and returns whether the wait is over. */
@@ -261,13 +260,12 @@ public final class Purge {
         .knownNodes()
         .afterAbsence(cluster.self(), catalog, System.currentTimeMillis())
         .nodes()
-        .forEach(
-            (node, known) -> {
-              if (!known.isListed() && known.status() != MemberStatus.LEFT) {
-                results.putIfAbsent(
-                    node, new Result("failed", "the node is missing from Serf's member list"));
-              }
-            });
+        .forEach((node, known) -> {
+          if (!known.isListed() && known.status() != MemberStatus.LEFT) {
+            results.putIfAbsent(
+                node, new Result("failed", "the node is missing from Serf's member list"));
+          }
+        });
   }
 
   private void report(long number) {

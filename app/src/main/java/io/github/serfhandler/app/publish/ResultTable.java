@@ -30,14 +30,13 @@ final class ResultTable {
   static Rows grouped(Map<String, ? extends Result> results, Predicate<Result> hasOwnRow) {
     Rows rows = new Rows("node", "result", "reason");
     Map<Result, List<String>> others = new LinkedHashMap<>();
-    results.forEach(
-        (node, result) -> {
-          if (hasOwnRow.test(result)) {
-            rows.add(node, result.word(), result.reason());
-          } else {
-            others.computeIfAbsent(result, same -> new ArrayList<>()).add(node);
-          }
-        });
+    results.forEach((node, result) -> {
+      if (hasOwnRow.test(result)) {
+        rows.add(node, result.word(), result.reason());
+      } else {
+        others.computeIfAbsent(result, same -> new ArrayList<>()).add(node);
+      }
+    });
     others.forEach(
         (result, nodes) -> rows.add(NodeReasons.names(nodes), result.word(), result.reason()));
     return rows;

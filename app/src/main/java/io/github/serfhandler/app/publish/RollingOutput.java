@@ -11,6 +11,7 @@ import io.github.serfhandler.haproxy.traffic.FailureRate;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.rollout.BatchResponse.Evidence;
+import io.github.serfhandler.rollout.CombinedUpdate;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.Rollout.Batch;
 import io.github.serfhandler.rollout.Rollout.FailedBatch;
@@ -89,7 +90,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     }
     List<String> back = rollout.returned();
     if (back.size() > returned) {
-      printRolledBack(new TreeSet<>(back.subList(returned, back.size())));
+      printRolledBack(lead.update(), new TreeSet<>(back.subList(returned, back.size())));
       returned = back.size();
     }
     invocation.out().flush();
@@ -114,7 +115,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     invocation.print(
         "%s: accepted by %d nodes; %d batch%s, about %s; press Ctrl-C to roll back"
             .formatted(
-                update,
+                name(update),
                 rollout.nodes(),
                 rollout.planned(),
                 rollout.planned() == 1 ? "" : "es",
@@ -153,6 +154,15 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     }
   }
 
+  /** Returns what messages call an update. */
+  static String name(Update update) {
+    return CombinedUpdate.isMultiKey(update.key())
+        ? "%s (%d keys) %s"
+            .formatted(
+                update.key().product(), update.content().orElseThrow().size(), update.version())
+        : update.toString();
+  }
+
   private static String passed(Verification verified) {
     return verified.hasExceptions() ? "passed, with accepted effects," : "healthy";
   }
@@ -173,12 +183,14 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     invocation.print("batch %-3d %-40s %s".formatted(number, String.join(", ", nodes), result));
   }
 
-  private void printRolledBack(Collection<String> nodes) {
+  private void printRolledBack(Update update, Collection<String> nodes) {
     if (!invocation.value(Rows.FORMAT)) {
       String result =
           before.isPresent() && !before.get().deleted()
               ? "rolled back to version %d".formatted(before.get().number())
-              : "rolled back and removed the key";
+              : CombinedUpdate.isMultiKey(update.key())
+                  ? "rolled back"
+                  : "rolled back and removed the key";
       invocation.print(String.join(", ", nodes) + " " + result);
     }
   }
@@ -217,9 +229,9 @@ final class RollingOutput implements RolloutCoordinator.Observer {
       invocation.print(
           verified.used() == 0
               ? "published %s: stored on %d of %d nodes, but unverified"
-                  .formatted(update, staged, rollout.size())
+                  .formatted(name(update), staged, rollout.size())
               : "published %s: %s on %d of %d nodes"
-                  .formatted(update, passed(verified), staged, rollout.size()));
+                  .formatted(name(update), passed(verified), staged, rollout.size()));
     }
     verified.gaps().forEach(invocation::warn);
     if (staged < rollout.size()) {
@@ -242,7 +254,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     return new FailedException(
         "%s was not published: %s"
             .formatted(
-                update,
+                name(update),
                 hasFailed
                     ? rollout
                         .failedBatch()

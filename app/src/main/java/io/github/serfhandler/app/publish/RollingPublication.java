@@ -14,8 +14,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
@@ -23,6 +23,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.rollout.AcceptedEffects;
+import io.github.serfhandler.rollout.CombinedUpdate;
 import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutCoordinator;
 import io.github.serfhandler.rollout.RolloutParticipant;
@@ -170,11 +171,45 @@ public final class RollingPublication {
    */
   static int run(Invocation invocation, SerfClient client, ProductNodes cluster, Update update)
       throws InterruptedException {
+    RollingPublication publication = prepare(invocation, client, cluster, update.key());
+    StopSignal stop = invocation.stopSignal();
+    publication.publish(
+        update,
+        publication.base,
+        stop,
+        staged -> publication.send(cluster.sign(staged, publication.answers), stop));
+    return ExitStatus.DONE;
+  }
+
+  /** Publishes an update that has passed all batches. */
+  interface Finisher {
+    void publish(Update staged) throws InterruptedException;
+  }
+
+  /**
+   * Runs the rolling update of a {@link CombinedUpdate}.
+   *
+   * @param base see {@link RolloutCoordinator#follow}
+   */
+  static void run(
+      Invocation invocation,
+      SerfClient client,
+      ProductNodes cluster,
+      Update update,
+      long base,
+      Finisher finisher)
+      throws InterruptedException {
+    prepare(invocation, client, cluster, update.key())
+        .publish(update, base, invocation.stopSignal(), finisher);
+  }
+
+  private static RollingPublication prepare(
+      Invocation invocation, SerfClient client, ProductNodes cluster, Key key) {
     Duration timeout = invocation.given(NodeResults.TIMEOUT).orElse(Rollout.TIMEOUT);
     RollingPublication publication =
-        new RollingPublication(invocation, client, cluster, update.key(), timeout);
+        new RollingPublication(invocation, client, cluster, key, timeout);
     publication.warnOfUnknownServices(invocation);
-    return publication.publish(update, invocation.stopSignal());
+    return publication;
   }
 
   /**
@@ -198,7 +233,9 @@ public final class RollingPublication {
                 > publication.highest(status -> status.version().map(Version::number).orElse(-1L));
         if (isLast) {
           // If the coordinating command was killed, the end has not been published yet.
-          publication.rollbackCoordinator(key, ended).publishEnd();
+          if (!invocation.value(DryRun.OPTION)) {
+            publication.rollbackCoordinator(key, ended).publishEnd();
+          }
           invocation.print(
               "%s version %d was already rolled back: all nodes have the published version; to roll back further, add --to=VERSION (%s)"
                   .formatted(key, ended, LocalCopy.command("history", key)));
@@ -206,6 +243,11 @@ public final class RollingPublication {
           publication.requireHistory(key, new LocalCopy(invocation).store());
         }
         return isLast;
+      }
+      if (invocation.value(DryRun.OPTION)) {
+        invocation.print(
+            "would abort the rolling update of %s to version %d (dry run)".formatted(key, number));
+        return true;
       }
       RolloutCoordinator coordinator = publication.rollbackCoordinator(key, number);
       publication.lead(coordinator, invocation.stopSignal());
@@ -257,7 +299,7 @@ public final class RollingPublication {
   /**
    * Fails if another node with the same version has a more recent rollback target than this node.
    */
-  private void requireHistory(Key key, ConfigStore store) throws InterruptedException {
+  private void requireHistory(Key key, LocalStore store) throws InterruptedException {
     Optional<Version> newest = store.newest(key);
     long own = store.previous(key).map(Version::number).orElse(-1L);
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
@@ -281,21 +323,21 @@ public final class RollingPublication {
         .orElse(-1);
   }
 
-  private int publish(Update next, StopSignal stop) throws InterruptedException {
+  private void publish(Update next, long published, StopSignal stop, Finisher finisher)
+      throws InterruptedException {
     RolloutCoordinator lead = RolloutCoordinator.of(host, options, output, next);
-    lead.follow(base);
+    lead.follow(published);
     lead(lead, stop);
     Update update = lead.update();
     if (lead.rollout().failure().isPresent()) {
       throw output.notPublished(update, lead.rollout());
     }
     try {
-      send(cluster.sign(update, answers), stop);
+      finisher.publish(update);
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
     output.printPublished(update, lead.rollout(), lead.verification());
-    return ExitStatus.DONE;
   }
 
   /**
@@ -333,7 +375,7 @@ public final class RollingPublication {
                     RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having));
             throw new FailedException(
                 "%s was not published; the nodes roll back automatically within %d min"
-                    .formatted(lead.update(), all.toMinutes() + 1));
+                    .formatted(RollingOutput.name(lead.update()), all.toMinutes() + 1));
           }
           stop.allowToFinish(RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having + 1L));
           lead.fail("the command was interrupted");

@@ -1,13 +1,13 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.files.FileStore;
 import java.time.Clock;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Creates the {@link ConfigStore} of a process from the settings. Stateless.
+ * Creates the {@link LocalStore} of a process from the settings. Stateless.
  *
  * <p>A process must have only one store, because the store counts the keys and remembers what it
  * has reported. It is held by {@code LocalConfiguration} in a long-running process, by {@code
@@ -18,8 +18,8 @@ public final class ConfigStoreSettings {
   private ConfigStoreSettings() {}
 
   /** Creates the store for the configuration directory, without reading anything yet. */
-  public static ConfigStore open(Settings settings, Consumer<String> notices) {
-    return new ConfigStore(
+  public static LocalStore open(Settings settings, Consumer<String> notices) {
+    return new LocalStore(
         settings.confDir(),
         new FileStore(Clock.systemUTC(), notices),
         Clock.systemUTC(),
@@ -29,7 +29,7 @@ public final class ConfigStoreSettings {
   }
 
   /** Applies reloaded settings to the existing store of their configuration directory. */
-  public static void reload(Settings settings, ConfigStore store) {
+  public static void reload(Settings settings, LocalStore store) {
     store.configure(settings.value(SettingsTable.CONFIG_HISTORY), mode(settings));
   }
 

@@ -21,6 +21,15 @@ import java.util.Set;
 public final class DropIns {
   static final int MAX_FILES = 100;
 
+  /** The lists to which each application on a machine has something to add. */
+  private static final List<Setting<?>> COLLECTIONS =
+      List.of(
+          SettingsTable.SERVICES,
+          SettingsTable.USES,
+          SettingsTable.CONFIG_RULES,
+          SettingsTable.HANDLERS_JARS,
+          SettingsTable.HANDLERS_SCRIPTS);
+
   private DropIns() {}
 
   /** Returns the directory for the drop-ins of a settings file, whether or not it exists. */
@@ -97,19 +106,26 @@ public final class DropIns {
     }
   }
 
-  /** Warns if the services of one file replace those of another, as users expect a sum. */
+  /** Warns if the entries of one file replace those of another, where users expect a sum. */
   static List<String> warnings(Map<Setting<?>, Value> own, Map<Setting<?>, Value> values) {
-    Value earlier = values.get(SettingsTable.SERVICES);
-    Value later = own.get(SettingsTable.SERVICES);
-    if (earlier == null
-        || later == null
-        || List.of().equals(earlier.value())
-        || earlier.text().equals(later.text())) {
-      return List.of();
+    List<String> warnings = new ArrayList<>();
+    for (Setting<?> setting : COLLECTIONS) {
+      Value earlier = values.get(setting);
+      Value later = own.get(setting);
+      if (earlier != null
+          && later != null
+          && !List.of().equals(earlier.value())
+          && !earlier.text().equals(later.text())) {
+        warnings.add(
+            "%s: %s is ignored, because %s sets it too; list all entries in one file%s"
+                .formatted(
+                    earlier.origin(),
+                    setting.key(),
+                    later.origin(),
+                    setting.equals(SettingsTable.SERVICES) ? ", or use services_dir" : ""));
+      }
     }
-    return List.of(
-        "%s: services is ignored, because %s sets it too; list all services in one file, or use services_dir"
-            .formatted(earlier.origin(), later.origin()));
+    return warnings;
   }
 
   private static Value combine(Value first, Value second) {

@@ -9,7 +9,8 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.ClusterIdentity;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
@@ -111,12 +112,12 @@ public final class Factories {
   }
 
   /** Creates this node's replica of the configuration, without listeners. */
-  public static Replica replica(Settings settings, ConfigStore store) {
+  public static LocalReplica replica(Settings settings, LocalStore store) {
     boolean hasRules =
         !settings.value(SettingsTable.CONFIG_RULES).isEmpty()
             || settings.value(SettingsTable.CONFIG_ROLLING);
-    Replica replica =
-        new Replica(
+    LocalReplica replica =
+        new LocalReplica(
             store,
             Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED), cluster(settings)),
             hasRules ? rules(settings) : UpdateValidator.ACCEPT_ALL);
@@ -131,9 +132,9 @@ public final class Factories {
    * @param files updates the generated files after a change, before the rules' commands run
    * @param runsCommands whether to run the rules' commands
    */
-  public static Replica forkedReplica(
-      Settings settings, ConfigStore store, Replica.Listener files, boolean runsCommands) {
-    Replica replica = replica(settings, store);
+  public static LocalReplica forkedReplica(
+      Settings settings, LocalStore store, Replica.Listener files, boolean runsCommands) {
+    LocalReplica replica = replica(settings, store);
     replica.addListener(files);
     if (runsCommands && !settings.value(SettingsTable.CONFIG_RULES).isEmpty()) {
       replica.addListener(
@@ -285,7 +286,7 @@ public final class Factories {
       Settings settings,
       List<FileSpec> files,
       FileStore store,
-      ConfigStore configuration,
+      LocalStore configuration,
       @Nullable NodeDistances distances,
       Consumer<String> warnings) {
     NodeRecords records = records(settings);
@@ -329,7 +330,7 @@ public final class Factories {
   }
 
   /** Reads the metadata that applications have registered from the configuration directory. */
-  public static CatalogMetadata metadata(ConfigStore store, Consumer<String> warnings) {
+  public static CatalogMetadata metadata(LocalStore store, Consumer<String> warnings) {
     try {
       return new CatalogMetadata(MetadataWatcher.read(store));
     } catch (StoreException e) {

@@ -41,27 +41,26 @@ final class Fields {
     Map<String, ValueType<?>> types = new TreeMap<>();
     table.forEach(field -> types.put(field.name(), field.type()));
     List<LineError> problems = new ArrayList<>();
-    nodes.forEach(
-        (key, node) -> {
-          // Programs that write YAML 1.1 turn the key "on" into true.
-          boolean isOn = key.equals("true") && types.containsKey("on") && !nodes.containsKey("on");
-          String name = isOn ? "on" : key;
-          ValueType<?> type = types.get(name);
-          try {
-            if (type == null) {
-              String hint = NameSuggestions.hint(name, List.copyOf(types.keySet()));
-              String rule =
-                  nodes.size() == 1
-                      ? "; a string that contains a colon must be quoted"
-                      : "; valid keys are " + String.join(", ", types.keySet());
-              throw new IllegalArgumentException("unknown key" + (hint.isEmpty() ? rule : hint));
-            }
-            values.put(name, type.read(node.requireValue()));
-          } catch (IllegalArgumentException e) {
-            String prefix = SafeText.escape(name) + ": ";
-            problems.addAll(InvalidValueException.problems(e, prefix, node.line()));
-          }
-        });
+    nodes.forEach((key, node) -> {
+      // Programs that write YAML 1.1 turn the key "on" into true.
+      boolean isOn = key.equals("true") && types.containsKey("on") && !nodes.containsKey("on");
+      String name = isOn ? "on" : key;
+      ValueType<?> type = types.get(name);
+      try {
+        if (type == null) {
+          String hint = NameSuggestions.hint(name, List.copyOf(types.keySet()));
+          String rule =
+              nodes.size() == 1
+                  ? "; a string that contains a colon must be quoted"
+                  : "; valid keys are " + String.join(", ", types.keySet());
+          throw new IllegalArgumentException("unknown key" + (hint.isEmpty() ? rule : hint));
+        }
+        values.put(name, type.read(node.requireValue()));
+      } catch (IllegalArgumentException e) {
+        String prefix = SafeText.escape(name) + ": ";
+        problems.addAll(InvalidValueException.problems(e, prefix, node.line()));
+      }
+    });
     if (!problems.isEmpty()) {
       throw new InvalidValueException(problems);
     }

@@ -341,11 +341,10 @@ public final class FileSetting {
         }
       }
     }
-    return haproxy.without(
-        name ->
-            named.contains(name)
-                || earlier.stream()
-                    .anyMatch(product -> product.orElse(name.product()).equals(name.product())));
+    return haproxy.without(name ->
+        named.contains(name)
+            || earlier.stream()
+                .anyMatch(product -> product.orElse(name.product()).equals(name.product())));
   }
 
   private boolean isSameHaproxy(FileSetting other) {
@@ -363,20 +362,19 @@ public final class FileSetting {
     Map<Bind, FileSetting> seen = new LinkedHashMap<>();
     for (FileSetting file : files) {
       for (Bind bind : file.haproxy.binds()) {
-        seen.forEach(
-            (other, owner) -> {
-              boolean isSame = owner == file && other.service().equals(bind.service());
-              boolean isOneHaproxy =
-                  owner == file
-                      || ((file.haproxy.socket().isPresent()
-                              || file.fields.get(FileFields.RELOAD).isPresent())
-                          && file.isSameHaproxy(owner));
-              if (!isSame && isOneHaproxy && other.overlaps(bind)) {
-                throw new IllegalArgumentException(
-                    "the binds %s (%s) and %s (%s) overlap; use another address or port for one of them"
-                        .formatted(other, owner, bind, file));
-              }
-            });
+        seen.forEach((other, owner) -> {
+          boolean isSame = owner == file && other.service().equals(bind.service());
+          boolean isOneHaproxy =
+              owner == file
+                  || ((file.haproxy.socket().isPresent()
+                          || file.fields.get(FileFields.RELOAD).isPresent())
+                      && file.isSameHaproxy(owner));
+          if (!isSame && isOneHaproxy && other.overlaps(bind)) {
+            throw new IllegalArgumentException(
+                "the binds %s (%s) and %s (%s) overlap; use another address or port for one of them"
+                    .formatted(other, owner, bind, file));
+          }
+        });
         seen.put(bind, file);
       }
     }

@@ -185,18 +185,17 @@ final class FilesType extends MappingType<FileSetting> {
     fields.get(FileFields.HOST).ifPresent(settings::host);
     Map<ServiceName, ServiceSettings> own = new LinkedHashMap<>();
     List<String> binds = new ArrayList<>(fields.get(FileFields.BIND).orElse(List.of()));
-    services.forEach(
-        (name, service) -> {
-          for (String bind : service.get(FileFields.BIND).orElse(List.of())) {
-            binds.add(name.product() + "/" + name.service() + "=" + bind);
-          }
-          own.put(
-              name,
-              new ServiceSettings(
-                  service.get(FileFields.PROTOCOL),
-                  service.get(FileFields.BALANCE),
-                  service.get(FileFields.HOST)));
-        });
+    services.forEach((name, service) -> {
+      for (String bind : service.get(FileFields.BIND).orElse(List.of())) {
+        binds.add(name.product() + "/" + name.service() + "=" + bind);
+      }
+      own.put(
+          name,
+          new ServiceSettings(
+              service.get(FileFields.PROTOCOL),
+              service.get(FileFields.BALANCE),
+              service.get(FileFields.HOST)));
+    });
     Field<?> field = FileFields.SOCKET;
     try {
       fields.get(FileFields.SOCKET).ifPresent(settings::socket);

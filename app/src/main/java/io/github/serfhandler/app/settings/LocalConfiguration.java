@@ -2,7 +2,7 @@ package io.github.serfhandler.app.settings;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
 import io.github.serfhandler.schedule.Scheduler;
 import java.lang.System.Logger.Level;
@@ -20,7 +20,7 @@ public final class LocalConfiguration implements AutoCloseable {
   private final Scheduler scheduler;
 
   @GuardedBy("this")
-  private @Nullable ConfigStore store;
+  private @Nullable LocalStore store;
 
   @GuardedBy("this")
   private @Nullable ConfigIndex index;
@@ -33,8 +33,8 @@ public final class LocalConfiguration implements AutoCloseable {
   }
 
   /** Returns the store, after applying these settings to it. */
-  public synchronized ConfigStore store(Settings settings) {
-    ConfigStore current = open(settings);
+  public synchronized LocalStore store(Settings settings) {
+    LocalStore current = open(settings);
     ConfigStoreSettings.reload(settings, current);
     return current;
   }
@@ -43,16 +43,16 @@ public final class LocalConfiguration implements AutoCloseable {
    * Returns a shared reference to the index of the configured directory. The caller must close it.
    */
   public synchronized ConfigIndex index(Settings settings) {
-    ConfigStore current = open(settings);
+    LocalStore current = open(settings);
     if (index == null) {
-      index = new ConfigIndex(current, scheduler.clock());
+      index = new ConfigIndex(current.facade(), scheduler.clock());
     }
     return index.share();
   }
 
   /** Returns the watcher of service tags and metadata in the configured directory. */
   public synchronized MetadataWatcher metadata(Settings settings) {
-    ConfigStore unused = open(settings); // This closes the watcher if the directory has changed.
+    LocalStore unused = open(settings); // This closes the watcher if the directory has changed.
     if (metadata == null) {
       metadata =
           new MetadataWatcher(
@@ -62,12 +62,12 @@ public final class LocalConfiguration implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  private ConfigStore open(Settings settings) {
+  private LocalStore open(Settings settings) {
     Path confDir = settings.confDir().toAbsolutePath();
     if (store == null || !confDir.equals(store.folder().toAbsolutePath())) {
       close();
       index = null;
-      System.Logger log = System.getLogger(ConfigStore.class.getPackageName());
+      System.Logger log = System.getLogger(LocalStore.class.getPackageName());
       store = ConfigStoreSettings.open(settings, notice -> log.log(Level.WARNING, notice));
     }
     return store;

@@ -151,6 +151,10 @@ final class SettingsFile {
           line,
           "more than 50 nesting levels, or an alias (*) inside its own anchor (&); remove it");
     }
+    if (node.getTag().equals(Tag.ENV_TAG)) {
+      throw new InvalidValueException(
+          line, "variables (${...}) are not expanded; write the value, or quote a literal one");
+    }
     if (!TAGS.contains(node.getTag())) {
       throw new InvalidValueException(
           line, "YAML tags (!) are not supported; quote the value or remove the tag");

@@ -257,6 +257,7 @@ public final class SettingsLoader {
     List<LineError> found = new ArrayList<>();
     Map<String, YamlNode> fields = SettingsFile.parse(text, found);
     readFields("", fields, name, found);
+    new MisreadFields(name, warnings).check(fields);
     if (!found.isEmpty()) {
       if (fields.isEmpty()) {
         readFields("", SettingsFile.parseSeparately(text), name, new ArrayList<>());
@@ -344,6 +345,9 @@ public final class SettingsLoader {
     Optional<String> confusing = SuspectText.confusing(key);
     if (confusing.isPresent()) {
       return "; it has " + confusing.get();
+    }
+    if (key.equals("role") || key.equals("zone")) {
+      return "; it is a tag of the node, so run: serf-handler join --" + key + " NAME";
     }
     List<String> keys = new ArrayList<>();
     for (Setting<?> setting : SettingsTable.ALL) {

@@ -169,6 +169,9 @@ public final class SettingsTable {
   public static final Setting<Boolean> EVENTS =
       setting("events", onOff(), "on").help("receive user events and queries, and run handlers");
 
+  public static final Setting<Path> HANDLERS_DIR =
+      setting("handlers.dir", path("DIR"), null).help("directory with handlers as .java files");
+
   public static final Setting<List<Path>> HANDLERS_JARS =
       setting("handlers.jars --handlers", paths("JAR"), "")
           .help("JAR files with handlers, or directories containing them");

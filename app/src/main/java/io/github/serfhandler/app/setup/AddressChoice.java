@@ -43,11 +43,10 @@ public record AddressChoice(String advertise, boolean isAutomatic, Optional<Addr
     return choice
         .resolve(machine, Set.of(), any -> false)
         .map(choice::at)
-        .orElseThrow(
-            () ->
-                new FailedException(
-                    "cannot advertise %s: other machines must reach it, and it must be an address or interface of this machine, which has %s; choose one with --advertise"
-                        .formatted(SafeText.quote(advertise), machine)));
+        .orElseThrow(() ->
+            new FailedException(
+                "cannot advertise %s: other machines must reach it, and it must be an address or interface of this machine, which has %s; choose one with --advertise"
+                    .formatted(SafeText.quote(advertise), machine)));
   }
 
   /** Returns the only plausible choice, and fails if there is none or several. */
@@ -130,12 +129,11 @@ public record AddressChoice(String advertise, boolean isAutomatic, Optional<Addr
     return machine
         .find(old.ip())
         .or(() -> candidates.stream().filter(old::sharesSubnetWith).findFirst())
-        .or(
-            () ->
-                candidates.stream()
-                    .filter(one -> hasName(one) || hasMac(one))
-                    .filter(one -> isNamed(one) || leadsToMembers.test(one.ip()))
-                    .findFirst());
+        .or(() ->
+            candidates.stream()
+                .filter(one -> hasName(one) || hasMac(one))
+                .filter(one -> isNamed(one) || leadsToMembers.test(one.ip()))
+                .findFirst());
   }
 
   private boolean hasName(Address candidate) {
@@ -181,16 +179,15 @@ public record AddressChoice(String advertise, boolean isAutomatic, Optional<Addr
     if (isAutomatic) {
       json.put("automatic", true);
     }
-    last.ifPresent(
-        one ->
-            json.put(
-                "last_address",
-                JsonObject.builder()
-                    .put("interface", one.device())
-                    .put("mac", one.mac())
-                    .put("ip", Addresses.text(one.ip()))
-                    .put("prefix", one.prefix())
-                    .build()));
+    last.ifPresent(one ->
+        json.put(
+            "last_address",
+            JsonObject.builder()
+                .put("interface", one.device())
+                .put("mac", one.mac())
+                .put("ip", Addresses.text(one.ip()))
+                .put("prefix", one.prefix())
+                .build()));
   }
 
   static AddressChoice parse(JsonValue json) {
@@ -202,13 +199,12 @@ public record AddressChoice(String advertise, boolean isAutomatic, Optional<Addr
 
   private static Optional<Address> parseAddress(JsonValue json) {
     return Optional.ofNullable(Addresses.parse(json.required("ip").asText()))
-        .map(
-            ip ->
-                new Address(
-                    json.required("interface").asText(),
-                    json.required("mac").asText(),
-                    ip,
-                    (int) json.required("prefix").asLong(),
-                    /* isStable= */ true));
+        .map(ip ->
+            new Address(
+                json.required("interface").asText(),
+                json.required("mac").asText(),
+                ip,
+                (int) json.required("prefix").asLong(),
+                /* isStable= */ true));
   }
 }

@@ -11,6 +11,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -165,6 +166,10 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   /** Returns the problem while the running Serf agent has an address that the machine has lost. */
   public List<Problem> problems() {
     return problems.get();
+  }
+
+  public Input problemChanges() {
+    return problems;
   }
 
   @Override

@@ -186,9 +186,8 @@ public record NetworkInterfaces(List<Address> addresses) {
             .map(Address::device)
             .collect(Collectors.toSet());
     return addresses.stream()
-        .filter(
-            one ->
-                one.isStable && !(one.isV4() && one.isSingle() && withSubnet.contains(one.device)));
+        .filter(one ->
+            one.isStable && !(one.isV4() && one.isSingle() && withSubnet.contains(one.device)));
   }
 
   @Override

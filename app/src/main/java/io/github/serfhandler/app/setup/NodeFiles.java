@@ -82,6 +82,9 @@ public final class NodeFiles {
     if (!setup.zone().isEmpty()) {
       tags.put("zone", setup.zone());
     }
+    if (!setup.role().isEmpty()) {
+      tags.put("role", setup.role());
+    }
     if (setup.isEphemeral()) {
       tags.put(Node.EPHEMERAL_TAG, "true");
     }

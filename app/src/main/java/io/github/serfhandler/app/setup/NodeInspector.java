@@ -147,9 +147,8 @@ public final class NodeInspector {
   /** Returns the number of instances in this node's tags and service record. */
   public int announced() {
     return self()
-        .map(
-            self ->
-                JoinEndpoint.servicesOf(self.name(), Factories.catalog(settings(), List.of(self))))
+        .map(self ->
+            JoinEndpoint.servicesOf(self.name(), Factories.catalog(settings(), List.of(self))))
         .orElse(0);
   }
 }

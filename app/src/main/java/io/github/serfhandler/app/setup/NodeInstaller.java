@@ -168,10 +168,9 @@ public final class NodeInstaller {
     // Root's PATH may lack these directories, for example in cloud-init or under sudo.
     String path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:" + System.getenv("PATH");
     return Executables.find("serf", Map.of("PATH", path))
-        .orElseThrow(
-            () ->
-                new FailedException(
-                    "the program serf is not installed, and this build of serf-handler does not include it; see \"The included Serf\" on the page \"Install\" of the manual, or on Debian run: apt install serf"));
+        .orElseThrow(() ->
+            new FailedException(
+                "the program serf is not installed, and this build of serf-handler does not include it; see \"The included Serf\" on the page \"Install\" of the manual, or on Debian run: apt install serf"));
   }
 
   /**

@@ -30,6 +30,7 @@ import java.util.stream.Stream;
  * @param advertise the address for cluster traffic
  * @param name the node name; empty for the host name
  * @param zone the value of the Serf tag {@code zone}; empty for none
+ * @param role the value of the Serf tag {@code role}; empty for none
  * @param isEphemeral whether the machine is replaced instead of repaired
  * @param signing the signatures that configuration needs; empty if only the settings decide
  * @param hosts the DNS names of the join token, through which the node finds its cluster again
@@ -42,12 +43,30 @@ public record NodeSetup(
     String name,
     List<String> products,
     String zone,
+    String role,
     boolean isEphemeral,
     Optional<SigningPolicy> signing,
     List<JoinHost> hosts,
     List<JoinHost> seeds) {
   /** The name of the file. */
   public static final String FILE = "cluster.json";
+
+  private static final int MAX_ROLES_LENGTH = 128;
+
+  /**
+   * Returns the tag for roles that are separated by commas or colons.
+   *
+   * @throws IllegalArgumentException if a role is not a valid name, or the tag is too long
+   */
+  public static String roleTag(String roles) {
+    List<String> names = NameRules.parts(roles);
+    names.forEach(name -> NameRules.requireLegal("role", name));
+    if (roles.length() > MAX_ROLES_LENGTH) {
+      throw new IllegalArgumentException(
+          "the roles are longer than %d characters in total".formatted(MAX_ROLES_LENGTH));
+    }
+    return String.join(":", names);
+  }
 
   /** Reads the file; empty if it does not exist. */
   public static Optional<NodeSetup> read(Path file) throws IOException {
@@ -64,6 +83,7 @@ public record NodeSetup(
               json.required("name").asText(),
               NameRules.parts(json.required("products").asText()),
               Json.text(json, "zone"),
+              Json.text(json, "role"),
               Json.isTrue(json, "ephemeral"),
               json.member("trusted")
                   .map(keys -> SigningPolicy.parse(keys.asText(), json.required("fleet").asText())),
@@ -79,7 +99,17 @@ public record NodeSetup(
 
   NodeSetup with(AddressChoice choice) {
     return new NodeSetup(
-        clusterId, isFounder, choice, name, products, zone, isEphemeral, signing, hosts, seeds);
+        clusterId,
+        isFounder,
+        choice,
+        name,
+        products,
+        zone,
+        role,
+        isEphemeral,
+        signing,
+        hosts,
+        seeds);
   }
 
   /** Describes a setting that overrides the signing policy in the drop-in; empty if none does. */
@@ -97,14 +127,10 @@ public record NodeSetup(
         .filter(one -> !settings.isDefault(one))
         .filter(one -> !NodeFiles.isDropIn(settings.origin(one)))
         .findFirst()
-        .map(
-            one ->
-                "%s: %s conflicts with the cluster's signing keys %s and its name %s; remove the setting, and change the keys only with --trust"
-                    .formatted(
-                        settings.origin(one),
-                        one,
-                        signing.get().keys(),
-                        signing.get().clusterName()));
+        .map(one ->
+            "%s: %s conflicts with the cluster's signing keys %s and its name %s; remove the setting, and change the keys only with --trust"
+                .formatted(
+                    settings.origin(one), one, signing.get().keys(), signing.get().clusterName()));
   }
 
   String json() {
@@ -117,6 +143,9 @@ public record NodeSetup(
     advertise.writeTo(json);
     if (!zone.isEmpty()) {
       json.put("zone", zone);
+    }
+    if (!role.isEmpty()) {
+      json.put("role", role);
     }
     if (isEphemeral) {
       json.put("ephemeral", true);

@@ -64,11 +64,10 @@ public final class SerfPreparation {
             : choice(setup.advertise(), config, interfaces);
     Optional<AddressChoice> resolved =
         choice.flatMap(one -> NodeAddress.resolve(one, interfaces, node.ofService(settings)));
-    resolved.ifPresent(
-        one ->
-            files.add(
-                NodeFiles.serfConfig(
-                    config.without("interface").with("bind", JsonValue.of(NodeFiles.bind(one))))));
+    resolved.ifPresent(one ->
+        files.add(
+            NodeFiles.serfConfig(
+                config.without("interface").with("bind", JsonValue.of(NodeFiles.bind(one))))));
     // Without a last address, the daemon never restarts the agent.
     AddressChoice unmanaged =
         new AddressChoice(

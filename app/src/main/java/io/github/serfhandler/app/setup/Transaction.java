@@ -116,10 +116,9 @@ public final class Transaction {
             PosixFilePermissions.asFileAttribute(permissions(Access.ROOT)));
     try (FileLock unused =
         FileLock.tryAcquire(channel)
-            .orElseThrow(
-                () ->
-                    new FailedException(
-                        "another serf-handler command is setting up this machine; wait until it has finished"))) {
+            .orElseThrow(() ->
+                new FailedException(
+                    "another serf-handler command is setting up this machine; wait until it has finished"))) {
       Transaction transaction = new Transaction(machine, name, isDryRun, output);
       Thread onSignal =
           new Thread(() -> output.accept("interrupted; run the same command again to complete it"));
@@ -282,12 +281,11 @@ public final class Transaction {
   /** If a directory is empty now, makes a rollback delete what the services create in it. */
   void keepEmptyOnRollback(Path directory) throws IOException {
     if (Files.isDirectory(directory) && contents(directory, 1).isEmpty()) {
-      undo.push(
-          () -> {
-            for (Path path : contents(directory, Integer.MAX_VALUE)) {
-              Files.delete(path);
-            }
-          });
+      undo.push(() -> {
+        for (Path path : contents(directory, Integer.MAX_VALUE)) {
+          Files.delete(path);
+        }
+      });
     }
   }
 
@@ -311,11 +309,10 @@ public final class Transaction {
     if (Files.exists(path)) {
       byte[] content = Files.readAllBytes(path);
       PosixFileAttributes found = Files.readAttributes(path, PosixFileAttributes.class);
-      undo.push(
-          () -> {
-            replace(path, content, found.permissions(), found.group());
-            Files.setOwner(path, found.owner());
-          });
+      undo.push(() -> {
+        replace(path, content, found.permissions(), found.group());
+        Files.setOwner(path, found.owner());
+      });
     } else {
       undo.push(() -> Files.deleteIfExists(path));
     }
@@ -329,28 +326,26 @@ public final class Transaction {
   private String rollBack() throws IOException, InterruptedException {
     List<Step> steps = new ArrayList<>();
     // Stop and disable units while their files still exist, and start them after the restoration.
-    units.forEach(
-        (unit, before) -> {
-          if (!before.isActive) {
-            steps.add(() -> machine.systemctl("stop", unit));
-            steps.add(() -> machine.resetFailed(unit));
-          }
-          if (!before.isEnabled) {
-            steps.add(() -> machine.systemctl("disable", unit));
-          }
-        });
+    units.forEach((unit, before) -> {
+      if (!before.isActive) {
+        steps.add(() -> machine.systemctl("stop", unit));
+        steps.add(() -> machine.resetFailed(unit));
+      }
+      if (!before.isEnabled) {
+        steps.add(() -> machine.systemctl("disable", unit));
+      }
+    });
     steps.addAll(undo);
     needsDaemonReload = hasChangedUnitFiles;
     steps.add(this::reloadSystemd);
-    units.forEach(
-        (unit, before) -> {
-          if (before.isEnabled) {
-            steps.add(() -> machine.systemctl("enable", unit));
-          }
-          if (before.isActive) {
-            steps.add(() -> machine.systemctl("reload-or-restart", unit));
-          }
-        });
+    units.forEach((unit, before) -> {
+      if (before.isEnabled) {
+        steps.add(() -> machine.systemctl("enable", unit));
+      }
+      if (before.isActive) {
+        steps.add(() -> machine.systemctl("reload-or-restart", unit));
+      }
+    });
     steps.add(sync);
     List<String> failures = new ArrayList<>();
     for (Step step : steps) {

@@ -31,7 +31,7 @@ public final class NodeReasons {
         (node, reason) -> nodes.computeIfAbsent(reason, same -> new ArrayList<>()).add(node));
     Map<String, List<String>> sorted = new LinkedHashMap<>();
     nodes.entrySet().stream()
-        .sorted(Comparator.comparing(one -> -one.getValue().size()))
+        .sorted(Comparator.comparingInt(one -> -one.getValue().size()))
         .forEach(one -> sorted.put(one.getKey(), one.getValue()));
     return sorted;
   }

@@ -30,6 +30,7 @@ _serf_handler() {
 |init|join|;--advertise=;
 |init|join|;--name=;
 |init|join|;--zone=;
+|init|join|;--role=;
 |init|join|;--trust=;
 |init|join|;--docker;
 |init|join|remove|;--dry-run;
@@ -66,6 +67,7 @@ _serf_handler() {
 |agent|;--dev;
 |agent|;--nodes=;
 |agent|;--empty;
+|agent|;--role=;
 |agent|;--once;
 |agent|;--check;
 |agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;
@@ -91,6 +93,7 @@ _serf_handler() {
 |agent|render|doctor|;--poll-probe=;
 |agent|render|doctor|;--poll-members-max=;
 |agent|doctor|;--events=;on off
+|agent|event|doctor|;--handlers-dir=;FILE
 |agent|event|watch store|doctor|;--handlers=;FILE
 |agent|event|doctor|;--script=;
 |agent|event|doctor|;--handler-timeout=;
@@ -187,7 +190,7 @@ _serf_handler() {
 ||help|;undrain;
 ||help|;config;
 |config|help config|;publish;
-|config publish|config set|config delete|config import|;--dry-run;
+|config publish|config set|config rollback|config delete|config import|;--dry-run;
 |config publish|config set|config edit|config rollback|config delete|config import|;--message=;
 |config publish|config set|config edit|config rollback|config delete|;--version=;
 |config publish|config set|config edit|config rollback|config delete|config import|;--wait;
@@ -196,10 +199,10 @@ _serf_handler() {
 |config publish|config set|config edit|config rollback|config delete|;--nodes=;NAMES
 |config publish|config set|config edit|config rollback|config delete|;--tag=;
 |config publish|config set|config edit|config rollback|config delete|config import|;--all-at-once;
-|config publish|config set|config edit|config rollback|;--rolling;
-|config publish|config set|config edit|config rollback|;--soak=;
-|config publish|config set|config edit|config rollback|;--verify=;
-|config publish|config set|config edit|config rollback|;--accept=;
+|config publish|config set|config edit|config rollback|config import|;--rolling;
+|config publish|config set|config edit|config rollback|config import|;--soak=;
+|config publish|config set|config edit|config rollback|config import|;--verify=;
+|config publish|config set|config edit|config rollback|config import|;--accept=;
 |config publish|;;FILE
 |config|help config|;set;
 |config set|;--remove=;
@@ -215,12 +218,14 @@ _serf_handler() {
 |config diff|;--file;
 |config|help config|;rollback;
 |config rollback|;--to=;
+|config rollback|;--set=;
+|config rollback|config import|;--force;
 |config|help config|;delete;
 |config delete|;--purge;
 |config|help config|;restore;
 |config|help config|;export;
 |config|help config|;import;
-|config import|;--force;
+|config import|;--delete;
 |config import|;;FILE
 |config|help config|;keygen;
 |config keygen|;--out=;FILE

@@ -25,6 +25,8 @@ _serf-handler() {
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--zone=[zone of this node, such as its site; an empty value removes it]:NAME:()')
   [[ $command == ('init'|'join') ]] &&
+    flags+=('*--role=[role for handlers; may be repeated; an empty value removes all]:NAME:()')
+  [[ $command == ('init'|'join') ]] &&
     flags+=('*--trust=[accept only configuration signed with this key; may be repeated]:KEY:()')
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
@@ -97,6 +99,8 @@ _serf-handler() {
   [[ $command == ('agent') ]] &&
     flags+=('*--empty[with --dev\: no example services, and a temporary directory]')
   [[ $command == ('agent') ]] &&
+    flags+=('*--role=[with --dev\: a role of dev1; may be repeated]:NAME:()')
+  [[ $command == ('agent') ]] &&
     flags+=('*--once[update the generated files once and exit]')
   [[ $command == ('agent') ]] &&
     flags+=('*--check[validate the settings and exit]')
@@ -146,6 +150,8 @@ _serf-handler() {
     flags+=('*--poll-members-max=[maximum interval between reads of the full member list (default 30s)]:DURATION:()')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--events=[receive user events and queries, and run handlers (default on)]:on|off:(on off)')
+  [[ $command == ('agent'|'event'|'doctor') ]] &&
+    flags+=('*--handlers-dir=[directory with handlers as .java files]:DIR:_files')
   [[ $command == ('agent'|'event'|'watch store'|'doctor') ]] &&
     flags+=('*--handlers=[JAR files with handlers, or directories containing them]:JAR\[\:JAR...\]:_files')
   [[ $command == ('agent'|'event'|'doctor') ]] &&
@@ -338,7 +344,7 @@ _serf-handler() {
     choices+=('config:shows and changes the configuration that is published to nodes')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('publish:publishes a new version of a key')
-  [[ $command == ('config publish'|'config set'|'config delete'|'config import') ]] &&
+  [[ $command == ('config publish'|'config set'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--dry-run[only print the diff, the nodes that would accept it, and what would restart]')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--message=[reason for the change; config history shows its first line (short\: -m)]:TEXT:()')
@@ -356,13 +362,13 @@ _serf-handler() {
     flags+=('*--tag=[with --wait, wait only for nodes with this tag; may be repeated]:KEY=REGEX:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--all-at-once[change all nodes at once, even if config.rolling is required]')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config import') ]] &&
     flags+=('*--rolling[update one node, then the rest in batches; roll back if a batch fails]')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config import') ]] &&
     flags+=('*--soak=[with --rolling, how long a batch must stay healthy before the next (default 10s)]:DURATION:()')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config import') ]] &&
     flags+=('*--verify=[with --rolling, a shell command that must succeed after each batch]:COMMAND:()')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config import') ]] &&
     flags+=('*--accept=[with --rolling, intended effects, as PRODUCT/SERVICE\:stopped, \:errors, \:3xx, \:4xx or \:slow]:EFFECTS:()')
   [[ $command == ('config publish') ]] &&
     flags+=('*:PRODUCT KEY \[FILE\]:_files')
@@ -391,9 +397,13 @@ _serf-handler() {
   [[ $command == ('config diff') ]] &&
     flags+=('*--file[compare the newest version with the file on disk, to show local edits]')
   [[ $command == ('config'|'help config') ]] &&
-    choices+=('rollback:republishes an earlier version of a key, or aborts its rolling update')
+    choices+=('rollback:republishes an earlier version of a key or change set, or aborts a rolling update')
   [[ $command == ('config rollback') ]] &&
     flags+=('*--to=[version to roll back to (default\: the newest with different content)]:N:()')
+  [[ $command == ('config rollback') ]] &&
+    flags+=('*--set=[undo the change set with this ID, which history shows]:ID:()')
+  [[ $command == ('config rollback'|'config import') ]] &&
+    flags+=('*--force[also overwrite values that were changed since]')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('delete:deletes a key on the nodes of a product')
   [[ $command == ('config delete') ]] &&
@@ -405,7 +415,7 @@ _serf-handler() {
   [[ $command == ('config'|'help config') ]] &&
     choices+=('import:publishes the keys of an export')
   [[ $command == ('config import') ]] &&
-    flags+=('*--force[also overwrite values that were changed after the export]')
+    flags+=('*--delete[also delete the keys of the backup'\''s products that the backup lacks]')
   [[ $command == ('config import') ]] &&
     flags+=('*:\[FILE\]:_files')
   [[ $command == ('config'|'help config') ]] &&

@@ -51,16 +51,15 @@ class DaemonTest {
           }
         };
     Settings settings = SettingsLoader.load(Map.of(), Map.of("--config-sync", "off"));
-    assertThatThrownBy(
-            () ->
-                Workload.prepared(
-                    unused ->
-                        new Workload(
-                            Workload.Mode.AGENT,
-                            List.of(),
-                            Optional.of(new SerfHandlerProxy()),
-                            Map.of("test", store)),
-                    settings))
+    assertThatThrownBy(() ->
+            Workload.prepared(
+                unused ->
+                    new Workload(
+                        Workload.Mode.AGENT,
+                        List.of(),
+                        Optional.of(new SerfHandlerProxy()),
+                        Map.of("test", store)),
+                settings))
         .isInstanceOf(FailedException.class)
         .hasMessageContaining("config.sync is off");
     assertThat(closed).isTrue();

@@ -41,11 +41,10 @@ class CliTest {
   void removesTheShutdownHookWhenTheCommandReturns() {
     List<Thread> hooks = new ArrayList<>();
     command =
-        new FakeCommand(
-            invocation -> {
-              hooks.add(invocation.stopSignal().hook);
-              return ExitStatus.DONE;
-            });
+        new FakeCommand(invocation -> {
+          hooks.add(invocation.stopSignal().hook);
+          return ExitStatus.DONE;
+        });
     assertThat(run("fake")).isZero();
     assertThat(hooks).hasSize(1).noneMatch(Runtime.getRuntime()::removeShutdownHook);
   }
@@ -96,6 +95,7 @@ class CliTest {
       delimiter = '|',
       value = {
         "fkae | serf-handler: unknown command \"fkae\"; did you mean fake? see serf-handler --help",
+        "validate | serf-handler: unknown command \"validate\"; to validate the settings, run: serf-handler agent --check; see serf-handler --help",
         "xyzzy | serf-handler: unknown command \"xyzzy\"; see serf-handler --help",
         "help fkae | serf-handler: unknown command \"fkae\"; did you mean fake? see serf-handler"
             + " --help",
@@ -177,10 +177,9 @@ class CliTest {
   @Test
   void reportsAFailureWithOneLineAndStatusOne() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new FailedException("no agent\nat a:1; start one");
-            });
+        new FakeCommand(invocation -> {
+          throw new FailedException("no agent\nat a:1; start one");
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .isEqualTo("serf-handler: no agent\\nat a:1; start one\n");
@@ -189,10 +188,9 @@ class CliTest {
   @Test
   void explainsFileErrors() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new AccessDeniedException("/conf/services.json");
-            });
+        new FakeCommand(invocation -> {
+          throw new AccessDeniedException("/conf/services.json");
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .isEqualTo("serf-handler: /conf/services.json: access denied\n");
@@ -201,10 +199,9 @@ class CliTest {
   @Test
   void reportsAnInternalErrorWithOneLineAndAHint() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new IllegalStateException("oops");
-            });
+        new FakeCommand(invocation -> {
+          throw new IllegalStateException("oops");
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .isEqualTo(
@@ -228,10 +225,9 @@ class CliTest {
   @MethodSource
   void suggestsTheVariableForMoreMemory(Error error) {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw error;
-            });
+        new FakeCommand(invocation -> {
+          throw error;
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .matches(
@@ -242,10 +238,9 @@ class CliTest {
   @Test
   void namesTheLimitOfProcessesIfAThreadCannotStart() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new OutOfMemoryError("unable to create native thread: possibly out of memory");
-            });
+        new FakeCommand(invocation -> {
+          throw new OutOfMemoryError("unable to create native thread: possibly out of memory");
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .contains("too many processes", "TasksMax=")
@@ -255,10 +250,9 @@ class CliTest {
   @Test
   void suggestsTheOptionAndTheSettingForTheKey() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new SerfAuthException("the agent wants an auth key", false, null);
-            });
+        new FakeCommand(invocation -> {
+          throw new SerfAuthException("the agent wants an auth key", false, null);
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .isEqualTo(
@@ -268,10 +262,9 @@ class CliTest {
   @Test
   void showsTheStackTraceOfAnInternalErrorAtDebug() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new IllegalStateException("oops");
-            });
+        new FakeCommand(invocation -> {
+          throw new IllegalStateException("oops");
+        });
     assertThat(run("fake", "--log-level=debug")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .startsWith("serf-handler: unexpected error: IllegalStateException: oops\n")
@@ -281,10 +274,9 @@ class CliTest {
   @Test
   void keepsTheInterruptFlag() {
     command =
-        new FakeCommand(
-            invocation -> {
-              throw new InterruptedException();
-            });
+        new FakeCommand(invocation -> {
+          throw new InterruptedException();
+        });
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(Thread.interrupted()).isTrue();
   }
@@ -292,11 +284,10 @@ class CliTest {
   @Test
   void flushesTheOutputOfTheCommand() {
     command =
-        new FakeCommand(
-            invocation -> {
-              invocation.out().println("größe");
-              return ExitStatus.DONE;
-            });
+        new FakeCommand(invocation -> {
+          invocation.out().println("größe");
+          return ExitStatus.DONE;
+        });
     assertThat(run("fake")).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("größe\n");
   }

@@ -98,14 +98,13 @@ public final class Completion {
   public static String script(String shell, CommandTable table) {
     Completion completion = new Completion(table);
     StringBuilder lines = new StringBuilder(32768);
-    completion.suggestions.forEach(
-        (suggestion, commands) ->
-            lines.append(
-                switch (shell) {
-                  case "bash" -> bash(suggestion, commands);
-                  case "zsh" -> zsh(suggestion, commands);
-                  default -> fish(suggestion, commands);
-                }));
+    completion.suggestions.forEach((suggestion, commands) ->
+        lines.append(
+            switch (shell) {
+              case "bash" -> bash(suggestion, commands);
+              case "zsh" -> zsh(suggestion, commands);
+              default -> fish(suggestion, commands);
+            }));
     String separator = shell.equals("bash") ? " | " : shell.equals("zsh") ? "|" : " ";
     try (InputStream in = Completion.class.getResourceAsStream("completion-" + shell + ".txt")) {
       return new String(requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8)

@@ -52,13 +52,13 @@ class CompletionIT {
           Files.writeString(
               directory.resolve(name),
               """
-        #!/bin/sh
-        echo warning >&2
-        case ${*} in
-          *' __complete why --rpc-addr=a:1 sh') echo shop/web ;;
-          *' __complete why web n' | *' __complete config set --nodes=n') echo node1 ;;
-        esac
-        """);
+              #!/bin/sh
+              echo warning >&2
+              case ${*} in
+                *' __complete why --rpc-addr=a:1 sh') echo shop/web ;;
+                *' __complete why web n' | *' __complete config set --nodes=n') echo node1 ;;
+              esac
+              """);
       assertThat(program.toFile().setExecutable(true)).isTrue();
     }
     Path script = script(shell, new Commands());

@@ -9,6 +9,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.commands.config.FakeProductNodes;
 import io.github.serfhandler.app.etcd.EtcdChange;
+import io.github.serfhandler.app.etcd.EtcdWatcher;
 import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Key;
@@ -40,6 +41,14 @@ class EtcdCommandTest {
   private static final String OK = "{\"user\":\"me\"}";
 
   @TempDir Path temp;
+
+  /** By default, the command is run by hand. */
+  private EtcdWatcher watcher = watcher("");
+
+  private static EtcdWatcher watcher(String id) {
+    long now = System.currentTimeMillis();
+    return new EtcdWatcher(id, now, now);
+  }
 
   /** The output of the command and its status. */
   private record Run(int status, String out, String err) {
@@ -88,7 +97,7 @@ class EtcdCommandTest {
   }
 
   private Run run(Duration timeout, Map<String, byte[]> environment, String... args) {
-    Command command = EtcdCommand.command(() -> environment, timeout);
+    Command command = EtcdCommand.command(() -> environment, () -> watcher, timeout);
     CommandTable table =
         new CommandTable() {
           @Override
@@ -199,6 +208,7 @@ class EtcdCommandTest {
 
   @Test
   void publishesNewerVersionsAfterEtcdWasRebuilt() {
+    watcher = watcher("etcdctl");
     try (FakeProductNodes cluster = storing().holds("node2", 900)) {
       Run run = run(v3("PUT", "/shop/db", "12", OK), cluster.option());
       assertThat(run.out()).isEqualTo("propagated\n");
@@ -207,11 +217,12 @@ class EtcdCommandTest {
           .hasLineCount(1);
       assertThat(sent(cluster).version().number()).isEqualTo(912);
     }
-    // In manual runs, users tend to pass the same index again.
-    try (FakeProductNodes cluster = storing().holds("node2", 900)) {
-      assertThat(run(v2("set", "/shop/db", "1", OK), cluster.option()).out())
-          .isEqualTo("propagated\n");
-      assertThat(sent(cluster).version().number()).isEqualTo(901);
+  }
+
+  @Test
+  void ignoresALowerIndexIfRunByHand() {
+    try (FakeProductNodes cluster = storing().holds("node2", 12)) {
+      run(v2("set", "/shop/db", "1", OK), cluster.option()).assertIgnored("version 12");
     }
   }
 
@@ -257,6 +268,7 @@ class EtcdCommandTest {
 
   @Test
   void repeatsTheQueryIfNoNodeResponds() {
+    watcher = watcher("etcdctl");
     try (FakeProductNodes cluster = storing().holds("node2", 900).ignoresOneQuery()) {
       assertThat(run(v3("PUT", "/shop/db", "12", OK), cluster.option()).out())
           .isEqualTo("propagated\n");
@@ -270,6 +282,7 @@ class EtcdCommandTest {
    */
   @Test
   void asksNodesThatSeemToHaveOnlySerf() throws IOException {
+    watcher = watcher("etcdctl");
     String known =
         "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false,\"silent_until\":9999999999999}";
     Files.writeString(

@@ -136,10 +136,9 @@ class LocalServiceCommandsTest {
     Thread thread = new Thread(task);
     thread.start();
     await()
-        .until(
-            () ->
-                Stream.of(thread.getStackTrace())
-                    .anyMatch(frame -> frame.getClassName().equals(LocalTags.class.getName())));
+        .until(() ->
+            Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(LocalTags.class.getName())));
     return task;
   }
 

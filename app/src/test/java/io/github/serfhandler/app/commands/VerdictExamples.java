@@ -35,9 +35,8 @@ public final class VerdictExamples {
     return Pattern.compile("(?m)^\\| `(\\w+)` \\|.*\\| (yes|no) \\| (yes|no) \\| \\w+ \\|$")
         .matcher(Files.readString(Path.of("../docs/concepts.md")))
         .results()
-        .map(
-            row ->
-                Arguments.of(row.group(1), row.group(2).equals("yes"), row.group(3).equals("yes")));
+        .map(row ->
+            Arguments.of(row.group(1), row.group(2).equals("yes"), row.group(3).equals("yes")));
   }
 
   public static Snapshot snapshot() {

@@ -102,9 +102,8 @@ class DevClusterIT {
           return false;
         };
     Map<String, String> environment = Map.of("PATH", folder + ":" + System.getenv("PATH"));
-    assertThatThrownBy(
-            () ->
-                DevCluster.start(Optional.of(rpc), 1, List.of(), LIMIT, environment, whileStarting))
+    assertThatThrownBy(() ->
+            DevCluster.start(Optional.of(rpc), 1, List.of(), LIMIT, environment, whileStarting))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("address already in use");
     assertThat(others).hasSize(1);
@@ -279,13 +278,12 @@ class DevClusterIT {
     await()
         .atMost(LIMIT)
         .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              try (SerfClient client = SerfClient.open(options)) {
-                List<Member> members = client.members();
-                assertThat(members).hasSize(count);
-                assertThat(members).allMatch(member -> member.status() == MemberStatus.ALIVE);
-              }
-            });
+        .untilAsserted(() -> {
+          try (SerfClient client = SerfClient.open(options)) {
+            List<Member> members = client.members();
+            assertThat(members).hasSize(count);
+            assertThat(members).allMatch(member -> member.status() == MemberStatus.ALIVE);
+          }
+        });
   }
 }

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -163,7 +163,7 @@ class DaemonlessNodeTest {
     assertThat(at(10).withoutResponse(this::store)).isEmpty();
   }
 
-  private ConfigStore store() {
+  private LocalStore store() {
     return ConfigStoreSettings.open(settings(), notice -> {});
   }
 }

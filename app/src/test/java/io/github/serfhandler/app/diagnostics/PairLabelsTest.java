@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.kv.PlainPair;
@@ -29,7 +29,7 @@ class PairLabelsTest {
   void storeAPair() throws InterruptedException {
     Settings settings = Settings.defaults().with(SettingsTable.CONF_DIR, conf, "test");
     Update pair = Update.of(KEY, 1, new PlainPair("mail/$WORKERS", new byte[0], 0).content());
-    ConfigStore store = ConfigStoreSettings.open(settings, notice -> {});
+    LocalStore store = ConfigStoreSettings.open(settings, notice -> {});
     assertThat(store.apply(pair, "event").changed()).isTrue();
     labels = new PairLabels(() -> store);
   }

@@ -62,10 +62,9 @@ class ChecksTest {
             "ok settings: all others at their defaults");
     assertThat(texts(found(found -> SettingsChecks.run(Settings.defaults(), Map.of(), found))))
         .startsWith("ok settings: all at their defaults")
-        .anyMatch(
-            text ->
-                text.contains(
-                    "ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, use the option --trust"));
+        .anyMatch(text ->
+            text.contains(
+                "ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, use the option --trust"));
     Map<String, String> keys =
         Map.of("--trusted", "ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ");
     Settings signed = SettingsLoader.load(Map.of(), keys);
@@ -284,19 +283,17 @@ class ChecksTest {
   void reportsUnknownVariables() {
     assertThat(
             texts(
-                found(
-                    found ->
-                        SettingsChecks.run(
-                            Settings.defaults(), Map.of("SERF_HANDLER_PRODUCT", "x"), found))))
+                found(found ->
+                    SettingsChecks.run(
+                        Settings.defaults(), Map.of("SERF_HANDLER_PRODUCT", "x"), found))))
         .contains(
             "warn settings: the variable SERF_HANDLER_PRODUCT has no effect; did you mean"
                 + " SERF_HANDLER_PRODUCTS? - unset it if it was meant for serf-handler");
     assertThat(
             texts(
-                found(
-                    found ->
-                        SettingsChecks.run(
-                            Settings.defaults(), Map.of("SERF_HANDLER_HEAP", "1g"), found))))
+                found(found ->
+                    SettingsChecks.run(
+                        Settings.defaults(), Map.of("SERF_HANDLER_HEAP", "1g"), found))))
         .noneMatch(text -> text.contains("SERF_HANDLER_HEAP"));
   }
 
@@ -388,10 +385,9 @@ class ChecksTest {
   void warnsOfAnRpcPortOpenToOtherMachines() {
     Settings settings = SettingsLoader.load(Map.of(), Map.of("--rpc-addr", "192.0.2.1:7373"));
     assertThat(texts(found(found -> SettingsChecks.run(settings, Map.of(), found))))
-        .anyMatch(
-            text ->
-                text.startsWith(
-                    "warn rpc address: 192.0.2.1:7373 is not on the loopback interface; RPC is not encrypted and requires no key"));
+        .anyMatch(text ->
+            text.startsWith(
+                "warn rpc address: 192.0.2.1:7373 is not on the loopback interface; RPC is not encrypted and requires no key"));
   }
 
   /** The sizes are those of a real agent; DoctorIT compares them with Serf. */

@@ -70,10 +70,8 @@ class DoctorIT {
     assertThat(examine(node.rpcAddr(), Map.of())).noneMatch(text -> text.contains("encrypt_key"));
     node.cli(List.of("keys", "-remove", old));
     assertThat(examine(node.rpcAddr(), Map.of()))
-        .anyMatch(
-            text ->
-                text.startsWith(
-                    "fail gossip: the cluster's gossip key differs from encrypt_key in /"));
+        .anyMatch(text ->
+            text.startsWith("fail gossip: the cluster's gossip key differs from encrypt_key in /"));
   }
 
   /** Serf enforces the limit: it accepts exactly the number of bytes that the doctor counts. */
@@ -105,10 +103,9 @@ class DoctorIT {
     try (FakeAgent agent = FakeAgent.start().authKey("right")) {
       Path file = Files.writeString(folder.resolve("rpc.key"), "wrong-one");
       assertThat(examine(agent.rpcAddr(), Map.of("--rpc-auth-file", file.toString())))
-          .anyMatch(
-              text ->
-                  text.startsWith("fail agent: ")
-                      && text.endsWith("the current key comes from --rpc-auth-file"));
+          .anyMatch(text ->
+              text.startsWith("fail agent: ")
+                  && text.endsWith("the current key comes from --rpc-auth-file"));
       assertThat(examine(agent.rpcAddr(), Map.of("--rpc-auth", "wrong-one")))
           .anyMatch(text -> text.startsWith("fail agent: ") && text.contains("key"))
           .noneMatch(text -> text.contains("wrong-one"));
@@ -150,10 +147,8 @@ class DoctorIT {
     try (FakeAgent agent = FakeAgent.start()) {
       agent.members(FakeMember.named("fake"));
       assertThat(examine(agent.rpcAddr(), Map.of()))
-          .anyMatch(
-              text ->
-                  text.startsWith(
-                      "warn subscription: this node neither subscribes to nor observes"));
+          .anyMatch(text ->
+              text.startsWith("warn subscription: this node neither subscribes to nor observes"));
     }
   }
 

@@ -42,9 +42,9 @@ class PortOwnerTest {
     Files.writeString(
         folder.resolve("tcp"),
         """
-              sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
-               0: %s 00000000:0000 %s 00000000:00000000 00:00000000 00000000  1000        0 4711 1
-            """
+          sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
+           0: %s 00000000:0000 %s 00000000:00000000 00:00000000 00000000  1000        0 4711 1
+        """
             .formatted(local, state));
     assertThat(PortOwner.of(new InetSocketAddress(address, 8500), folder))
         .isEqualTo(user < 0 ? OptionalInt.empty() : OptionalInt.of(user));

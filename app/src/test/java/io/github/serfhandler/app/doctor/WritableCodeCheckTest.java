@@ -75,6 +75,17 @@ class WritableCodeCheckTest {
   }
 
   @Test
+  void warnsAboutAHandlerSourceThatOthersCanChange() throws IOException {
+    Path source = Files.writeString(folder.resolve("Web.java"), "");
+    setMode(source, "rw-r--r--");
+    assertThat(warnings("handlers.dir: DIR")).isEmpty();
+    setMode(source, "rw-rw-rw-");
+    assertThat(warnings("handlers.dir: DIR")).singleElement().asString().contains("DIR/Web.java ");
+    setMode(folder, "rwxrwxrwx");
+    assertThat(warnings("handlers.dir: DIR")).singleElement().asString().contains("but DIR is");
+  }
+
+  @Test
   void ignoresDataThatAProgramReads() throws IOException {
     setMode(code, "rwxrwxrwx");
     assertThat(warnings("handlers.scripts: ['user:a=grep x DIR/code']")).isEmpty();

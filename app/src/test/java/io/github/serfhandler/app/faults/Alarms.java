@@ -66,15 +66,14 @@ final class Alarms implements AutoCloseable {
       Views.metrics(host)
           .ifPresent(heads -> heads.forEach(one -> add("the metrics", host, one, "")));
     }
-    watches.forEach(
-        (host, watch) -> {
-          String log = watch.log();
-          int end = log.lastIndexOf('\n') + 1;
-          log.substring(read.put(host, end), end)
-              .lines()
-              .filter(line -> line.startsWith("["))
-              .forEach(line -> add("status --watch", host, Views.parse(line)));
-        });
+    watches.forEach((host, watch) -> {
+      String log = watch.log();
+      int end = log.lastIndexOf('\n') + 1;
+      log.substring(read.put(host, end), end)
+          .lines()
+          .filter(line -> line.startsWith("["))
+          .forEach(line -> add("status --watch", host, Views.parse(line)));
+    });
     looks.incrementAndGet();
   }
 

@@ -55,11 +55,10 @@ class ClockIT {
     List<SerfNode> nodes =
         serf.startJoined(
             List.of("jumping", "steady").stream()
-                .map(
-                    name ->
-                        SerfOptions.named(name)
-                            .withProfile("local")
-                            .withTags(Map.of("products", "p", "svc", "p/web:80")))
+                .map(name ->
+                    SerfOptions.named(name)
+                        .withProfile("local")
+                        .withTags(Map.of("products", "p", "svc", "p/web:80")))
                 .toList());
     SerfNode jumping = nodes.get(0);
     ConfDir mine = new ConfDir(temp.resolve("jumping"));

@@ -29,6 +29,7 @@ final class ClusterHistory {
     EXISTING_KEY_REPORTED_ABSENT,
     COMMIT_LOST,
     REVERT_LOST,
+    PART_OF_COMMIT_LOADED,
     OLDER_SOURCE_VALUE_RETURNED,
     PURGED_VALUE_STORED,
     OPERATION_NEVER_ACCEPTED
@@ -90,21 +91,19 @@ final class ClusterHistory {
    */
   synchronized List<String> failures() {
     List<String> failures = new ArrayList<>();
-    violations.forEach(
-        (kind, all) -> {
-          List<String> examples = all.stream().limit(EXAMPLES_PER_KIND).toList();
-          failures.add("%s (%d):\n  %s".formatted(kind, all.size(), String.join("\n  ", examples)));
-        });
+    violations.forEach((kind, all) -> {
+      List<String> examples = all.stream().limit(EXAMPLES_PER_KIND).toList();
+      failures.add("%s (%d):\n  %s".formatted(kind, all.size(), String.join("\n  ", examples)));
+    });
     if (sum(refused) > sum(attempted) / 10) {
       failures.add("%d of %d writes were refused".formatted(sum(refused), sum(attempted)));
     }
-    attempted.forEach(
-        (operation, attempts) -> {
-          int refusals = refused.getOrDefault(operation, 0);
-          if (attempts >= 10 && refusals > attempts / 2) {
-            failures.add("%s was refused %d of %d times".formatted(operation, refusals, attempts));
-          }
-        });
+    attempted.forEach((operation, attempts) -> {
+      int refusals = refused.getOrDefault(operation, 0);
+      if (attempts >= 10 && refusals > attempts / 2) {
+        failures.add("%s was refused %d of %d times".formatted(operation, refusals, attempts));
+      }
+    });
     return failures;
   }
 

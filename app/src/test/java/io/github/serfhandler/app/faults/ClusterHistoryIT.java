@@ -101,11 +101,10 @@ class ClusterHistoryIT {
   }
 
   private Future<?> start(Task task) {
-    return threads.submit(
-        () -> {
-          task.run();
-          return true;
-        });
+    return threads.submit(() -> {
+      task.run();
+      return true;
+    });
   }
 
   private List<Future<?>> startEach(List<ClusterHistoryKey> keys, KeyTask task) {

@@ -44,6 +44,7 @@ final class ClusterHistoryNode {
 
   final SerfNode serf;
   final boolean isWatcher;
+  final SetWitness witness;
   private final Programs programs;
   private final Path folder;
   private final Path log;
@@ -60,6 +61,7 @@ final class ClusterHistoryNode {
     this.log = Files.writeString(log, "");
     this.address = serf.host() + ":" + FreePort.find();
     Files.createDirectories(folder.resolve("disk"));
+    this.witness = new SetWitness(folder, serf.name());
     HistoryNode.writePrivate(
         folder.resolve("settings.yml"),
         """
@@ -76,7 +78,7 @@ final class ClusterHistoryNode {
                 conf(),
                 address,
                 TOKEN,
-                settings,
+                witness.settings() + settings,
                 isWatcher ? "watch.dir: " + checkout() : ""));
   }
 

@@ -82,7 +82,7 @@ final class ClusterHistoryNodes {
     this.history = history;
     this.random = random;
     this.peerPort =
-        random.nextBoolean() ? PeerPort.KEYRING : pick(List.of(PeerPort.values()), random);
+        random.nextBoolean() ? pick(List.of(PeerPort.values()), random) : PeerPort.KEYRING;
     this.hasZones = random.nextBoolean();
     this.settings =
         "config.history: %d\n%s"
@@ -104,7 +104,7 @@ final class ClusterHistoryNodes {
 
   private ClusterHistoryNode create(boolean isWatcher) throws IOException {
     String node = name + "n" + ++machines;
-    SerfOptions options = SerfOptions.named(node).withProfile("lan").withTag("products", "p");
+    SerfOptions options = SerfOptions.named(node).withProfile("lan").withTag("products", "p:s");
     if (hasZones) {
       options = options.withTag("zone", pick(List.of("east", "west"), random));
     }
@@ -223,16 +223,15 @@ final class ClusterHistoryNodes {
     Map<String, String> values = new TreeMap<>();
     AtomicLong lastDifference = new AtomicLong(System.nanoTime());
     boolean unused =
-        eventually(
-            () -> {
-              values.clear();
-              values.putAll(read(key));
-              if (Set.copyOf(values.values()).size() > 1) {
-                lastDifference.set(System.nanoTime());
-              }
-              return agree(values, allowed)
-                  || System.nanoTime() - lastDifference.get() > finalAgreement.toNanos();
-            });
+        eventually(() -> {
+          values.clear();
+          values.putAll(read(key));
+          if (Set.copyOf(values.values()).size() > 1) {
+            lastDifference.set(System.nanoTime());
+          }
+          return agree(values, allowed)
+              || System.nanoTime() - lastDifference.get() > finalAgreement.toNanos();
+        });
     if (!agree(values, allowed)) {
       history.report(otherwise, "%s: expected %s, but found %s".formatted(key, allowed, values));
     }
@@ -249,7 +248,7 @@ final class ClusterHistoryNodes {
     return isAccepted;
   }
 
-  private static boolean eventually(Callable<Boolean> condition) {
+  static boolean eventually(Callable<Boolean> condition) {
     try {
       Awaitility.await()
           .pollInSameThread()

@@ -100,9 +100,8 @@ final class ClusterHistoryPurges {
   private void search(ClusterHistoryNode node, List<String> values) {
     String patterns =
         values.stream()
-            .flatMap(
-                value ->
-                    Stream.of(value, Base64.getEncoder().encodeToString(value.getBytes(UTF_8))))
+            .flatMap(value ->
+                Stream.of(value, Base64.getEncoder().encodeToString(value.getBytes(UTF_8))))
             .collect(Collectors.joining("\n"));
     // The status of grep is 2 if a temporary file disappears during the search.
     String found =

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 final class ClusterHistorySource {
   private static final String SECRET = "password";
   private static final List<String> SETTINGS = List.of("git0", "git1", "git2");
+  private static final int SET_SIZE = 30;
   private static final String GIT =
       "GIT_CONFIG_GLOBAL=/dev/null git -c user.name=test -c user.email=test@example.org ";
 
@@ -93,9 +94,26 @@ final class ClusterHistorySource {
   /** Checks that the nodes end up with the last commit. */
   void judge(Violation otherwise) {
     head()
-        .forEach(
-            (key, value) ->
-                nodes.expect(key, Set.of(value), ClusterHistoryNodes.TIMEOUT, otherwise));
+        .forEach((key, value) ->
+            nodes.expect(key, Set.of(value), ClusterHistoryNodes.TIMEOUT, otherwise));
+    if (usesSets()) {
+      nodes.running().forEach(node -> judgeSet(node, otherwise));
+    }
+  }
+
+  private void judgeSet(ClusterHistoryNode node, Violation otherwise) {
+    int last = commits.size() - 1;
+    if (!ClusterHistoryNodes.eventually(() -> node.witness.hasLoaded(last, SET_SIZE))) {
+      nodes.history.report(otherwise, "%s has not loaded commit %d".formatted(node, last));
+    }
+    for (String load : node.witness.partialLoads()) {
+      nodes.history.report(Violation.PART_OF_COMMIT_LOADED, node + ": " + load);
+    }
+  }
+
+  /** Without the peer port, nodes get the keys of a commit one by one. */
+  private boolean usesSets() {
+    return nodes.peerPort != ClusterHistoryNodes.PeerPort.DISABLED;
   }
 
   /** Reads all keys on all nodes, and reports each return to an earlier commit. */
@@ -145,6 +163,13 @@ final class ClusterHistorySource {
       Files.writeString(
           repository.resolve("p/" + entry.getKey() + ".json"),
           "{\"v\": \"%s\"}".formatted(entry.getValue()));
+    }
+    if (usesSets()) {
+      Path product = Files.createDirectories(repository.resolve(SetWitness.PRODUCT));
+      for (Map.Entry<String, String> key :
+          SetWitness.contents(commits.size(), SET_SIZE).entrySet()) {
+        Files.writeString(product.resolve(key.getKey() + ".json"), key.getValue());
+      }
     }
     git(repository, "add .");
     git(repository, "commit -q -m change");

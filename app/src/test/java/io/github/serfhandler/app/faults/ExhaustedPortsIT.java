@@ -44,9 +44,9 @@ class ExhaustedPortsIT {
           "serf-handler.yml",
           host.here(
               """
-                conf_dir: FOLDER/conf
-                services: [{name: shop/web, port: 8080, checks: [{tcp: "10.99.0.1:8080", interval: 1s}]}]
-                """));
+              conf_dir: FOLDER/conf
+              services: [{name: shop/web, port: 8080, checks: [{tcp: "10.99.0.1:8080", interval: 1s}]}]
+              """));
       host.unit("server", "TERM", Optional.empty(), "python3", "-c", SERVER).start();
       host.serf().start();
       host.agent().start();

@@ -136,14 +136,13 @@ final class HistoryClients {
     }
     Map<String, Pair> found = pairs(reply);
     found.keySet().removeIf(key -> !key.startsWith(name));
-    found.forEach(
-        (key, pair) -> {
-          log.read(call, new Register(key, 0), pair.value());
-          String version = key + " at ModifyIndex " + pair.index();
-          assertThat(pair.value())
-              .as(version)
-              .isEqualTo(valueAtIndex.computeIfAbsent(version, unused -> pair.value()));
-        });
+    found.forEach((key, pair) -> {
+      log.read(call, new Register(key, 0), pair.value());
+      String version = key + " at ModifyIndex " + pair.index();
+      assertThat(pair.value())
+          .as(version)
+          .isEqualTo(valueAtIndex.computeIfAbsent(version, unused -> pair.value()));
+    });
     return found;
   }
 

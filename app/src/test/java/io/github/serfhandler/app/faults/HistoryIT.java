@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.publish.SigningKey;
@@ -16,6 +17,7 @@ import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that one daemon's keys and registrations are linearizable while its disk fails, its
  * settings are reloaded, it is killed and its power is cut. After each round, a second node and the
- * Serf tags must agree with it.
+ * Serf tags must agree with it. The second node also publishes change sets, of which a template
+ * must never see a part.
  *
  * <p>Every second kill is a power failure, which also kills the Serf agent and discards all
  * unsynced data. The clusters alternate between ext4 and XFS. Only this fault needs root.
@@ -63,13 +66,14 @@ class HistoryIT {
   private static final List<String> SYNCED = List.of("", "DIRECTORY", "\"ID\"", "\"p/s", "value");
 
   private static final List<String> STATE_FILES =
-      List.of("registrations.", "drained.json", "drain-", "/k0", "/kv.");
+      List.of("registrations.", "drained.json", "drain-", "/k0", "/kv.", "/change-set", "/member1");
 
   /** The kinds of clients and faults. */
   private enum Type {
     KEYS,
     SERVICES,
     COMMANDS,
+    SETS,
     DISK,
     RELOAD,
     KILL,
@@ -116,6 +120,7 @@ class HistoryIT {
         Cluster cluster = new Cluster(number, disk, faults, new Random(trial.random().nextLong()));
         cluster.verify();
         cluster.cutPowerAfterAcknowledgement();
+        cluster.cutPowerDuringSet();
         for (int i = 0; i < trial.rounds(1, 3) && !isDone.getAsBoolean(); i++) {
           cluster.runRound(wanted);
           cluster.verify();
@@ -145,8 +150,11 @@ class HistoryIT {
     private final HistoryNode second;
     private final OperationLog log;
     private final HistoryClients clients;
+    private final SetWitness witness;
+    private final boolean usesSets;
     private final int earlierOperations = operations;
     private volatile boolean isRunning;
+    private volatile int generation;
 
     Cluster(int number, @Nullable LoopDisk disk, InjectedFaults faults, Random random)
         throws IOException, InterruptedException {
@@ -164,25 +172,66 @@ class HistoryIT {
       }
       boolean usesJournal = number % 3 == 0; // Four clusters cover both modes on both disks.
       boolean hasSocket = random.nextInt(4) > 0;
+      usesSets = types.contains(Type.SETS) && number % 3 != 1; // Sets need the peer port.
+      witness = new SetWitness(temp, "a" + number);
       System.out.println(
           settings.replace("\n", ", ") + "journal: " + usesJournal + ", socket: " + hasSocket);
       List<SerfNode> nodes =
           serf.startJoined(
               Stream.of("a" + number, "b" + number)
-                  .map(
-                      name -> SerfOptions.named(name).withProfile("local").withTag("products", "p"))
+                  .map(name ->
+                      SerfOptions.named(name).withProfile("local").withTag("products", "p:s"))
                   .toList());
       String services =
           HistoryClients.CONFIGURED.stream()
               .map(name -> "{name: " + name + ", port: 80}")
               .collect(Collectors.joining(", ", "services: [", "]"));
       services += hasSocket ? "\napi.socket: " + temp.resolve("api.sock") : "";
-      first = new HistoryNode(nodes.get(0), programs, temp, settings + services, faults::preload);
-      second = new HistoryNode(nodes.get(1), programs, temp, settings, process -> {});
+      String own = settings + peer(nodes.get(0)) + witness.settings() + services;
+      first = new HistoryNode(nodes.get(0), programs, temp, own, faults::preload);
+      second =
+          new HistoryNode(
+              nodes.get(1), programs, temp, settings + peer(nodes.get(1)), process -> {});
       clients = new HistoryClients(first, log, temp);
       awaitStart();
       if (usesJournal) {
         registerLargeService();
+      }
+    }
+
+    private String peer(SerfNode node) {
+      return usesSets ? HistoryNode.peerSettings(node) : "";
+    }
+
+    /** Each set replaces all keys of the product, and adds or deletes some. */
+    private int setSize() {
+      return 20 + generation * 7 % 20;
+    }
+
+    private boolean publishSet(Random random) throws IOException {
+      Moment.within(Duration.ofMillis(1000), random);
+      generation++;
+      Path file =
+          Files.writeString(temp.resolve("backup.json"), SetWitness.backup(generation, setSize()));
+      Run run = second.command("config", "import", file.toString(), "--force", "--delete");
+      assertThat(run.status()).as(run.toString()).isZero();
+      assertThat(run.out()).contains("published change set");
+      return true;
+    }
+
+    /** Cuts the power when some files of a set have been replaced, and others have not. */
+    void cutPowerDuringSet() throws IOException, InterruptedException {
+      if (disk != null && usesSets) {
+        boolean unused = publishSet(random);
+        verify();
+        faults.killAfterWriting("/s/member15.json");
+        unused = publishSet(random);
+        assertThat(first.daemon().process().waitFor(1, TimeUnit.MINUTES)).isTrue();
+        killNow();
+        cutPower(disk);
+        first.start();
+        awaitStart();
+        verify();
       }
     }
 
@@ -214,6 +263,9 @@ class HistoryIT {
       }
       if (types.contains(Type.COMMANDS)) {
         all.addAll(List.<Client>of(clients::publish, clients::drain));
+      }
+      if (usesSets) {
+        all.add(this::publishSet);
       }
       ExecutorService threads = Executors.newCachedThreadPool();
       List<Future<?>> running = new ArrayList<>();
@@ -369,7 +421,11 @@ class HistoryIT {
             assertServicesAgree();
             assertThat(HistoryClients.keysOf(second)).isEqualTo(HistoryClients.keysOf(first));
             assertThat(second.valueFiles()).isEqualTo(first.valueFiles());
+            assertThat(generation == 0 || witness.hasLoaded(generation, setSize()))
+                .as("set %d has been loaded", generation)
+                .isTrue();
           });
+      assertThat(witness.partialLoads()).as("parts of sets that the template saw").isEmpty();
       clients.readAll();
       log.assertLinearizable();
     }

@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.locks.Lock;
@@ -73,6 +75,11 @@ final class HistoryNode {
     this.daemon = programs.start(changes, "agent", "--config=" + file);
   }
 
+  static String peerSettings(SerfNode node) {
+    return "peer.listen: %s:%d\npeer.secret: example-secret-of-this-test\n"
+        .formatted(node.host(), FreePort.find());
+  }
+
   static void writePrivate(Path file, String text) throws IOException {
     Path next = Files.createTempFile(file.getParent(), "next", "");
     Files.move(Files.writeString(next, text), file, StandardCopyOption.ATOMIC_MOVE);
@@ -118,6 +125,13 @@ final class HistoryNode {
     } finally {
       commands.readLock().unlock();
     }
+  }
+
+  /** Starts a command in a process of its own. */
+  PackagedProgram startCommand(String... words) {
+    List<String> all = new ArrayList<>(List.of(words));
+    all.add(all.contains("--") ? all.indexOf("--") : all.size(), "--config=" + file);
+    return programs.start(all.toArray(String[]::new));
   }
 
   /** Returns a lock that waits for the running commands and blocks further ones. */

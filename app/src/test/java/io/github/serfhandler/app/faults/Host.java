@@ -245,12 +245,11 @@ final class Host {
     Consumer<ProcessBuilder> here = enclosure.inside();
     PackagedProgram program =
         programs.start(
-            here.andThen(
-                child -> {
-                  child.environment().put("SERF_HANDLER_CONFIG", settings().toString());
-                  child.environment().put("INVOCATION_ID", "0123456789abcdef0123456789abcdef");
-                  child.environment().put("MAINPID", "" + unit.pid());
-                }),
+            here.andThen(child -> {
+              child.environment().put("SERF_HANDLER_CONFIG", settings().toString());
+              child.environment().put("INVOCATION_ID", "0123456789abcdef0123456789abcdef");
+              child.environment().put("MAINPID", "" + unit.pid());
+            }),
             args);
     Process ignored = program.process().onExit().orTimeout(8, TimeUnit.MINUTES).join();
     return program;

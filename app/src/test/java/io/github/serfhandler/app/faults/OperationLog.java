@@ -103,11 +103,10 @@ final class OperationLog {
     PackagedProgram checker = programs.shell(folder, "./checker history.json");
     assertThat(checker.status()).withFailMessage(() -> checker.out() + checker.err()).isZero();
     lines.clear();
-    lastReads.forEach(
-        (register, value) -> {
-          if (!value.isEmpty()) {
-            write(now(), register, value, Outcome.OK);
-          }
-        });
+    lastReads.forEach((register, value) -> {
+      if (!value.isEmpty()) {
+        write(now(), register, value, Outcome.OK);
+      }
+    });
   }
 }

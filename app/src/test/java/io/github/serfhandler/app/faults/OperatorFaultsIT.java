@@ -144,11 +144,10 @@ class OperatorFaultsIT {
               check("the page", host, shown.get(host), /* hasCodes= */ true);
               assertThat(Views.metrics(host))
                   .as("the metrics on " + host.name())
-                  .hasValueSatisfying(
-                      heads ->
-                          assertThat(heads)
-                              .containsExactlyInAnyOrderElementsOf(
-                                  shown.get(host).stream().map(Views::head).toList()));
+                  .hasValueSatisfying(heads ->
+                      assertThat(heads)
+                          .containsExactlyInAnyOrderElementsOf(
+                              shown.get(host).stream().map(Views::head).toList()));
               check("the metrics for alerts", host, Views.alerts(host), /* hasCodes= */ false);
             }
           });
@@ -168,11 +167,9 @@ class OperatorFaultsIT {
           .isNotNull()
           .filteredOn(problem -> consequences.stream().noneMatch(one -> one.is(problem, hasCodes)))
           .hasSameSizeAs(expected)
-          .matches(
-              all ->
-                  expected.stream()
-                      .allMatch(
-                          one -> all.stream().anyMatch(problem -> one.is(problem, hasCodes))));
+          .matches(all ->
+              expected.stream()
+                  .allMatch(one -> all.stream().anyMatch(problem -> one.is(problem, hasCodes))));
     }
   }
 
@@ -244,12 +241,11 @@ class OperatorFaultsIT {
         web2.agent()::stop,
         new Reading(silent())
             .withoutPage(web2)
-            .and(
-                () ->
-                    assertThat(why())
-                        .contains(
-                            "3 of 3 in rotation",
-                            "its health is unknown: serf-handler does not respond on web2")),
+            .and(() ->
+                assertThat(why())
+                    .contains(
+                        "3 of 3 in rotation",
+                        "its health is unknown: serf-handler does not respond on web2")),
         web2.agent()::start);
   }
 
@@ -270,12 +266,11 @@ class OperatorFaultsIT {
                     "500",
                     "2 of 3 in rotation",
                     "serf-handler why shop/web"))
-            .and(
-                () -> {
-                  assertThat(why()).contains("shop/web: 2 of 3 in rotation");
-                  assertThat(admin1.command("services").err())
-                      .isEqualTo("shop/web: 2 of 3 in rotation\n");
-                }),
+            .and(() -> {
+              assertThat(why()).contains("shop/web: 2 of 3 in rotation");
+              assertThat(admin1.command("services").err())
+                  .isEqualTo("shop/web: 2 of 3 in rotation\n");
+            }),
         () -> {
           web.installPrevious();
           operated.server(web).signal("HUP");
@@ -352,21 +347,19 @@ class OperatorFaultsIT {
                     WEB_SERVERS + ": no answer",
                     "firewall"),
                 failingRequests())
-            .and(
-                () -> {
-                  String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
-                  assertThat(admin1.command("services").err()).startsWith(line);
-                  assertThat(admin1.command("why", "shop/web").out()).startsWith(line);
-                  String[] undrain = {"undrain", "shop/web", "--wait", "--timeout=5s"};
-                  Output back = web2.command(undrain);
-                  assertThat(back.status()).as(back.toString()).isEqualTo(1);
-                  assertThat(back.err()).contains("lb1 cannot reach shop/web", "firewall");
-                  // A report from another node must not stop an application.
-                  PackagedProgram inUnit =
-                      web2.commandOf(operated.server(operated.web(2)), undrain);
-                  assertThat(inUnit.status()).as(inUnit.err()).isZero();
-                  assertThat(inUnit.err()).contains("lb1: the consumer cannot reach shop/web");
-                }),
+            .and(() -> {
+              String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
+              assertThat(admin1.command("services").err()).startsWith(line);
+              assertThat(admin1.command("why", "shop/web").out()).startsWith(line);
+              String[] undrain = {"undrain", "shop/web", "--wait", "--timeout=5s"};
+              Output back = web2.command(undrain);
+              assertThat(back.status()).as(back.toString()).isEqualTo(1);
+              assertThat(back.err()).contains("lb1 cannot reach shop/web", "firewall");
+              // A report from another node must not stop an application.
+              PackagedProgram inUnit = web2.commandOf(operated.server(operated.web(2)), undrain);
+              assertThat(inUnit.status()).as(inUnit.err()).isZero();
+              assertThat(inUnit.err()).contains("lb1: the consumer cannot reach shop/web");
+            }),
         () -> cluster.webs().forEach(web -> web.host().dropNothing()));
   }
 
@@ -551,10 +544,9 @@ class OperatorFaultsIT {
                     ProblemCode.CERT_EXPIRED,
                     "critical admin1: the API certificate has expired",
                     admin1.here("renew FOLDER/api.pem")))
-            .and(
-                () ->
-                    assertThat(admin1.command("agent", "--check").err())
-                        .contains("api.pem expired at ", "renew it")),
+            .and(() ->
+                assertThat(admin1.command("agent", "--check").err())
+                    .contains("api.pem expired at ", "renew it")),
         () -> {
           shell(admin1, request);
           admin1.agent().signal("HUP");

@@ -132,12 +132,11 @@ class SoakIT {
     schedule(() -> cause(lasting));
     for (SoakFault fault : faults) {
       Duration duration = partOf(SPAN);
-      schedule(
-          () -> {
-            cause(fault);
-            Moment.after(duration);
-            repair(fault);
-          });
+      schedule(() -> {
+        cause(fault);
+        Moment.after(duration);
+        repair(fault);
+      });
     }
     List<CompletableFuture<Void>> faultsOnly = List.copyOf(scheduled);
     scheduleWrites(round);
@@ -170,22 +169,20 @@ class SoakIT {
       byte[] bytes = new byte[i % 2 * 20_000];
       random.nextBytes(bytes);
       String padding = HexFormat.of().formatHex(bytes);
-      schedule(
-          () ->
-              log(
-                  key
-                      + " on "
-                      + host.name()
-                      + ": "
-                      + writes.publish(host, key, "round" + round, padding)));
+      schedule(() ->
+          log(
+              key
+                  + " on "
+                  + host.name()
+                  + ": "
+                  + writes.publish(host, key, "round" + round, padding)));
     }
     for (Host host : hosts) {
       if (random.nextInt(4) == 0) {
         schedule(() -> log("deregistration on " + host.name() + ": " + writes.deregister(host)));
       } else {
-        schedule(
-            () ->
-                log("registration on " + host.name() + ": " + writes.register(host, 9000 + round)));
+        schedule(() ->
+            log("registration on " + host.name() + ": " + writes.register(host, 9000 + round)));
       }
     }
   }
@@ -281,12 +278,11 @@ class SoakIT {
         .atMost(RECOVERY_TIMEOUT)
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofSeconds(3))
-        .conditionEvaluationListener(
-            result ->
-                log(
-                    result.isSatisfied()
-                        ? what + " after " + result.getElapsedTimeInMS() / 1000 + " s"
-                        : "waiting: " + result.getDescription()))
+        .conditionEvaluationListener(result ->
+            log(
+                result.isSatisfied()
+                    ? what + " after " + result.getElapsedTimeInMS() / 1000 + " s"
+                    : "waiting: " + result.getDescription()))
         .untilAsserted(assertion);
   }
 

@@ -112,15 +112,14 @@ final class SoakUsage {
 
   /** Compares the last third of the samples with the first, in which the daemons warm up. */
   void assertNoGrowth() {
-    samples.forEach(
-        (name, values) -> {
-          int third = (values.size() + 2) / 3;
-          long early = Collections.max(values.subList(0, third));
-          long late = Collections.min(values.subList(values.size() - third, values.size()));
-          assertThat(late - early)
-              .as("the growth of %s: %s", name, values)
-              .isLessThanOrEqualTo(TOLERANCES.get(name.substring(name.indexOf(' ') + 1)));
-        });
+    samples.forEach((name, values) -> {
+      int third = (values.size() + 2) / 3;
+      long early = Collections.max(values.subList(0, third));
+      long late = Collections.min(values.subList(values.size() - third, values.size()));
+      assertThat(late - early)
+          .as("the growth of %s: %s", name, values)
+          .isLessThanOrEqualTo(TOLERANCES.get(name.substring(name.indexOf(' ') + 1)));
+    });
   }
 
   @Override

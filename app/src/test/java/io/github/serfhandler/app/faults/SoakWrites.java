@@ -63,8 +63,8 @@ final class SoakWrites {
     String status =
         host.run(
             """
-        curl -s -m 5 -o /dev/null -w '%{http_code}' -X PUT -d "$2" "http://127.0.0.1:8500/v1/agent/service/$1" || :
-        """,
+            curl -s -m 5 -o /dev/null -w '%{http_code}' -X PUT -d "$2" "http://127.0.0.1:8500/v1/agent/service/$1" || :
+            """,
             path, body);
     allow(ports, host.name(), result, status.equals("200"));
     return status;
@@ -95,9 +95,8 @@ final class SoakWrites {
           .hasContent("value=" + value(host, ROLLING_KEY));
       jobs.put(host, host.getArray("/v1/catalog/service/job"));
     }
-    ports.forEach(
-        (node, allowed) ->
-            assertSame("the job of " + node, hosts, host -> port(jobs.get(host), node), allowed));
+    ports.forEach((node, allowed) ->
+        assertSame("the job of " + node, hosts, host -> port(jobs.get(host), node), allowed));
   }
 
   private static void assertSame(

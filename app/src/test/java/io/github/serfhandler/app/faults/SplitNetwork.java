@@ -60,16 +60,15 @@ final class SplitNetwork implements AutoCloseable {
       enclosure.runUntilDone(
           "[ \"$(serf members -status=alive | wc -l)\" = \"$1\" ]", String.valueOf(2 * each));
     }
-    enclosures.forEach(
-        (name, enclosure) -> {
-          ConfDir conf = new ConfDir(temp.resolve(name).resolve("conf"));
-          List<String> args = new ArrayList<>(List.of("agent", conf.option(), "--log-level=debug"));
-          args.addAll(List.of(options));
-          PackagedProgram agent =
-              programs.start(changes.andThen(enclosure.inside()), args.toArray(new String[0]));
-          String side = name.startsWith("left") ? "left" : "right";
-          nodes.add(new Node(name, side, enclosure, conf, agent));
-        });
+    enclosures.forEach((name, enclosure) -> {
+      ConfDir conf = new ConfDir(temp.resolve(name).resolve("conf"));
+      List<String> args = new ArrayList<>(List.of("agent", conf.option(), "--log-level=debug"));
+      args.addAll(List.of(options));
+      PackagedProgram agent =
+          programs.start(changes.andThen(enclosure.inside()), args.toArray(new String[0]));
+      String side = name.startsWith("left") ? "left" : "right";
+      nodes.add(new Node(name, side, enclosure, conf, agent));
+    });
   }
 
   private void startSerf(String name, String side) {

@@ -134,9 +134,8 @@ class StormIT {
         () -> {
           send(nodes.get(random.nextInt(nodes.size())), update);
           assertThat(nodes)
-              .anyMatch(
-                  node ->
-                      ConfigCluster.file(update).equals(cluster.file(node, update.key().name())));
+              .anyMatch(node ->
+                  ConfigCluster.file(update).equals(cluster.file(node, update.key().name())));
         });
   }
 
@@ -155,11 +154,10 @@ class StormIT {
         CompletableFuture.allOf(
             order.stream()
                 .distinct()
-                .map(
-                    node ->
-                        CompletableFuture.runAsync(
-                            () -> order.stream().filter(other -> other.equals(node)).forEach(what),
-                            threads))
+                .map(node ->
+                    CompletableFuture.runAsync(
+                        () -> order.stream().filter(other -> other.equals(node)).forEach(what),
+                        threads))
                 .toArray(CompletableFuture<?>[]::new));
     threads.shutdown();
     return all;

@@ -72,8 +72,6 @@ final class Trials
   }
 
   private static Trial trial(ExtensionContext context) {
-    return context
-        .getStore(SPACE)
-        .getOrComputeIfAbsent(Trial.class, key -> new Trial(), Trial.class);
+    return context.getStore(SPACE).computeIfAbsent(Trial.class, key -> new Trial(), Trial.class);
   }
 }

@@ -59,13 +59,11 @@ final class Unit implements AutoCloseable {
     begin = log().length();
     GuardedProcess started = GuardedProcess.start(command, log.toAbsolutePath().getParent(), log);
     process = started;
-    restartPause.ifPresent(
-        pause -> {
-          Executor later =
-              CompletableFuture.delayedExecutor(pause.toMillis(), TimeUnit.MILLISECONDS);
-          CompletableFuture<Void> unused =
-              started.onEnd().thenRunAsync(() -> startAgain(started), later);
-        });
+    restartPause.ifPresent(pause -> {
+      Executor later = CompletableFuture.delayedExecutor(pause.toMillis(), TimeUnit.MILLISECONDS);
+      CompletableFuture<Void> unused =
+          started.onEnd().thenRunAsync(() -> startAgain(started), later);
+    });
   }
 
   private synchronized void startAgain(GuardedProcess ended) {

@@ -62,13 +62,12 @@ final class Views {
    */
   static Optional<List<String>> metrics(Host host) {
     return get(host, "/metrics")
-        .map(
-            text ->
-                METRIC
-                    .matcher(text)
-                    .results()
-                    .map(one -> one.group(1) + " " + one.group(2) + ": " + one.group(3))
-                    .toList());
+        .map(text ->
+            METRIC
+                .matcher(text)
+                .results()
+                .map(one -> one.group(1) + " " + one.group(2) + ": " + one.group(3))
+                .toList());
   }
 
   /**
@@ -79,15 +78,14 @@ final class Views {
         .orElse("")
         .lines()
         .filter(line -> line.startsWith("serf_handler_problem_info{"))
-        .map(
-            line ->
-                Problem.of(
-                        Severity.valueOf(label(line, "severity").toUpperCase(Locale.ROOT)),
-                        Kind.valueOf(label(line, "kind").toUpperCase(Locale.ROOT)),
-                        label(line, "problem"))
-                    .because(label(line, "cause"))
-                    .fix(label(line, "remedy"))
-                    .on(List.of(label(line, "nodes"))))
+        .map(line ->
+            Problem.of(
+                    Severity.valueOf(label(line, "severity").toUpperCase(Locale.ROOT)),
+                    Kind.valueOf(label(line, "kind").toUpperCase(Locale.ROOT)),
+                    label(line, "problem"))
+                .because(label(line, "cause"))
+                .fix(label(line, "remedy"))
+                .on(List.of(label(line, "nodes"))))
         .toList();
   }
 

@@ -73,10 +73,8 @@ class LockoutCheckTest {
   private static KnownNodes missing(String... names) {
     List<Member> before =
         Stream.of(names)
-            .map(
-                name ->
-                    new Member(
-                        name, Addresses.parse("10.0.0.2"), 7946, Map.of(), MemberStatus.ALIVE))
+            .map(name ->
+                new Member(name, Addresses.parse("10.0.0.2"), 7946, Map.of(), MemberStatus.ALIVE))
             .toList();
     return KnownNodes.NONE
         .next("self", Catalog.of(before), false, 1)

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.Commands;
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -121,13 +121,14 @@ class CommandRightsTest {
   void noneChangesAnythingWithoutItsKey() throws Exception {
     try (FakeAgent agent = FakeAgent.start()) {
       FileStore files = new FileStore(Clock.systemUTC(), line -> {});
-      ConfigStore store =
-          new ConfigStore(folder.resolve("conf"), files, Clock.systemUTC(), 2, line -> {});
+      LocalStore store =
+          new LocalStore(folder.resolve("conf"), files, Clock.systemUTC(), 2, line -> {});
       for (int i = 1; i <= 2; i++) {
         Update update =
             Update.of(new Key("shop", "db"), i, JsonObject.builder().put("a", i).build());
         var unused =
-            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL).apply(update, "event");
+            new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL)
+                .apply(update, "event");
       }
       Files.writeString(folder.resolve("value.json"), "{\"a\": 3}");
       Files.writeString(

@@ -61,12 +61,12 @@ public final class HelpText {
     }
     if (name.equals("settings")) {
       return """
-          Settings are read from /etc/serf-handler/serf-handler.yml. A command also accepts the
-          settings that it uses as options, which take precedence; agent accepts all of them.
-          For their names in the file, see: man serf-handler.yml
+      Settings are read from /etc/serf-handler/serf-handler.yml. A command also accepts the
+      settings that it uses as options, which take precedence; agent accepts all of them.
+      For their names in the file, see: man serf-handler.yml
 
-          Settings:
-          """
+      Settings:
+      """
           + rows(rows(table.find("agent").orElseThrow().settings()));
     }
     return table.group(name).isPresent()
@@ -217,14 +217,13 @@ public final class HelpText {
     int longest = rows.keySet().stream().mapToInt(String::length).max().orElse(0);
     int width = Math.min(MAX_WIDTH, longest);
     StringBuilder out = new StringBuilder();
-    rows.forEach(
-        (name, text) -> {
-          String gap =
-              name.length() > width
-                  ? "\n" + " ".repeat(width + 4)
-                  : " ".repeat(width - name.length() + 2);
-          out.append("  ").append(name).append(gap).append(text).append('\n');
-        });
+    rows.forEach((name, text) -> {
+      String gap =
+          name.length() > width
+              ? "\n" + " ".repeat(width + 4)
+              : " ".repeat(width - name.length() + 2);
+      out.append("  ").append(name).append(gap).append(text).append('\n');
+    });
     return out.toString();
   }
 

@@ -69,7 +69,7 @@ final class SettingsPage {
         ## Drop-ins
         If the settings file `FILE` exists, serf-handler also reads `FILE.d/*.yml`, in the order of their names. `init`, `join` and `haproxy setup` keep their settings in `/etc/serf-handler/serf-handler.yml.d`, so you can replace `serf-handler.yml` without losing them.
 
-        `FILE` takes precedence over all drop-ins, and a later drop-in over an earlier one. A secret, such as `rpc.auth`, also overrides the corresponding file setting, and vice versa. Only the entries of `files.render` are combined.
+        `FILE` takes precedence over all drop-ins, and a later drop-in over an earlier one. A secret, such as `rpc.auth`, also overrides the corresponding file setting, and vice versa. Only the entries of `files.render` are combined; if a file replaces the services, rules or handlers of another, a warning names both.
 
         ## Check
         ```
@@ -79,7 +79,7 @@ final class SettingsPage {
 
         - **Errors** are unknown settings, invalid values, and settings that would overwrite a file (such as `watch.dir` equal to `conf_dir`). They prevent the daemon's start, because a misspelt `config.trusted`, for example, would let anyone publish.
         - **Failures** affect one component, such as a port that is used twice or a certificate that does not match its key. `--check` and a reload fail, but a starting daemon warns and runs the other components.
-        - **Warnings** report a setting that has no effect, or a product, service, role or key that does not exist in the cluster.
+        - **Warnings** report a setting or file that has no effect, a value that is probably misread (such as `tags: v1, prod`), or a product, service, role or key that does not exist in the cluster.
 
         Read-only commands, `drain` and `undrain` report an error in the file, and continue.
 

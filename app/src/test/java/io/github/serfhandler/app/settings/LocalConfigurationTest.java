@@ -3,8 +3,8 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.schedule.Scheduler;
@@ -31,7 +31,7 @@ class LocalConfigurationTest {
     Settings before = settings(folder, "0644");
     try (LocalConfiguration configuration = new LocalConfiguration(Scheduler.SYSTEM);
         ConfigIndex index = configuration.index(before)) {
-      ConfigStore store = configuration.store(before);
+      LocalStore store = configuration.store(before);
       assertThat(store.apply(Update.of(KEY, 1, JsonObject.EMPTY), "event").changed()).isTrue();
 
       assertThat(configuration.store(settings(folder, "0600"))).isSameAs(store);
@@ -51,7 +51,7 @@ class LocalConfigurationTest {
         ConfigIndex second = configuration.index(next)) {
       assertThat(first.store().folder()).isEqualTo(folder.resolve("a"));
       assertThat(second.store().folder()).isEqualTo(folder.resolve("b"));
-      assertThat(configuration.store(next)).isSameAs(second.store());
+      assertThat(configuration.store(next)).isSameAs(LocalStore.of(second.store()));
     }
   }
 }

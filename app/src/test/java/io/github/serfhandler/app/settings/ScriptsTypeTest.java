@@ -65,22 +65,21 @@ class ScriptsTypeTest {
 
   @Test
   void reportsTheLineAndTheFix() {
-    assertThatThrownBy(
-            () ->
-                load(
-                    """
-                    handlers:
-                      scripts:
-                        - deploy=/x/deploy.sh
-                        - run: /x
-                          timeout: 5
-                        - runs: /x
-                        - role: web
-                        - run: /x
-                          on: [user, joins]
-                        - run: /x
-                          role: web:db
-                    """))
+    assertThatThrownBy(() ->
+            load(
+                """
+                handlers:
+                  scripts:
+                    - deploy=/x/deploy.sh
+                    - run: /x
+                      timeout: 5
+                    - runs: /x
+                    - role: web
+                    - run: /x
+                      on: [user, joins]
+                    - run: /x
+                      role: web:db
+                """))
         .isInstanceOfSatisfying(
             SettingsException.class,
             e ->

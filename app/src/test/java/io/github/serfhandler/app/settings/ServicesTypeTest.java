@@ -57,13 +57,13 @@ class ServicesTypeTest {
     String body = "{\n\t\"query\": \"" + "x".repeat(600) + "\"\n}\n";
     var check =
         load("""
-                services:
-                  name: web
-                  checks:
-                    http: "http://web/"
-                    name: "\\u2714\\ufe0f Home\\tpage\\nof the shop"
-                    body: %s
-                """
+        services:
+          name: web
+          checks:
+            http: "http://web/"
+            name: "\\u2714\\ufe0f Home\\tpage\\nof the shop"
+            body: %s
+        """
                 .formatted(JsonValue.of(body).compact()))
             .get(0)
             .checks()
@@ -138,13 +138,13 @@ class ServicesTypeTest {
   void readsWhatOnlySomeChecksHave() throws IOException {
     List<CheckSpec> checks =
         load("""
-                services:
-                  - name: web
-                    checks:
-                      - {http: "http://web/", method: post, header: {Authorization: Basic x}, body: a}
-                      - {grpc: "web:1/a.B", tls: on}
-                      - {run: [/usr/local/bin/ok], warning: fails}
-                """)
+        services:
+          - name: web
+            checks:
+              - {http: "http://web/", method: post, header: {Authorization: Basic x}, body: a}
+              - {grpc: "web:1/a.B", tls: on}
+              - {run: [/usr/local/bin/ok], warning: fails}
+        """)
             .get(0)
             .checks();
     assertThat(checks.get(0).options().request())
@@ -162,13 +162,13 @@ class ServicesTypeTest {
   void readsTheOptionsForCertificates() throws IOException {
     List<CheckSpec> checks =
         load("""
-                services:
-                  - name: web
-                    checks:
-                      - {http: "https://127.0.0.1/", tls_verify: on, tls_server_name: web.example}
-                      - {grpc: "web:1", tls: on, tls_verify: on}
-                      - {http: "https://web/"}
-                """)
+        services:
+          - name: web
+            checks:
+              - {http: "https://127.0.0.1/", tls_verify: on, tls_server_name: web.example}
+              - {grpc: "web:1", tls: on, tls_verify: on}
+              - {http: "https://web/"}
+        """)
             .get(0)
             .checks();
     assertThat(checks)

@@ -70,13 +70,12 @@ class SettingsFileTest {
             """);
     assertThat(SettingsTable.ALL)
         .filteredOn(setting -> settings.origin(setting).source() == Origin.Source.FILE)
-        .extracting(
-            setting ->
-                settings.origin(setting).location().replaceAll(".*:", "")
-                    + " "
-                    + setting
-                    + "="
-                    + settings.text(setting))
+        .extracting(setting ->
+            settings.origin(setting).location().replaceAll(".*:", "")
+                + " "
+                + setting
+                + "="
+                + settings.text(setting))
         .containsExactly(
             "3 rpc.addr=[::1]:7373",
             "4 rpc.timeout=3s",

@@ -127,24 +127,23 @@ class SettingsTableTest {
     // and files with secrets and a directory with services would have to exist.
     return Arbitraries.of(
         SettingsTable.ALL.stream()
-            .filter(
-                s ->
-                    s.inFile()
-                        && !s.equals(SettingsTable.CONFIG_RULES)
-                        && !s.equals(SettingsTable.WATCH_VERIFY)
-                        && !s.equals(SettingsTable.RPC_AUTH_FILE)
-                        && !s.equals(SettingsTable.API_TOKEN_FILE)
-                        && !s.equals(SettingsTable.PEER_SECRET_FILE)
-                        && !s.equals(SettingsTable.ETCD_PASSWORD_FILE)
-                        && !s.equals(SettingsTable.SERVICES_DIR)
-                        // Each of these requires another setting.
-                        && !s.equals(SettingsTable.ETCD_USER)
-                        && !s.equals(SettingsTable.ETCD_PASSWORD)
-                        && !s.equals(SettingsTable.API_ALLOW)
-                        && !s.equals(SettingsTable.API_CERT_FILE)
-                        && !s.equals(SettingsTable.API_KEY_FILE)
-                        && !s.equals(SettingsTable.ETCD_CERT_FILE)
-                        && !s.equals(SettingsTable.ETCD_KEY_FILE))
+            .filter(s ->
+                s.inFile()
+                    && !s.equals(SettingsTable.CONFIG_RULES)
+                    && !s.equals(SettingsTable.WATCH_VERIFY)
+                    && !s.equals(SettingsTable.RPC_AUTH_FILE)
+                    && !s.equals(SettingsTable.API_TOKEN_FILE)
+                    && !s.equals(SettingsTable.PEER_SECRET_FILE)
+                    && !s.equals(SettingsTable.ETCD_PASSWORD_FILE)
+                    && !s.equals(SettingsTable.SERVICES_DIR)
+                    // Each of these requires another setting.
+                    && !s.equals(SettingsTable.ETCD_USER)
+                    && !s.equals(SettingsTable.ETCD_PASSWORD)
+                    && !s.equals(SettingsTable.API_ALLOW)
+                    && !s.equals(SettingsTable.API_CERT_FILE)
+                    && !s.equals(SettingsTable.API_KEY_FILE)
+                    && !s.equals(SettingsTable.ETCD_CERT_FILE)
+                    && !s.equals(SettingsTable.ETCD_KEY_FILE))
             .toList());
   }
 

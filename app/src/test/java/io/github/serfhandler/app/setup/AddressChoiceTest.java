@@ -27,16 +27,14 @@ class AddressChoiceTest {
         Pattern.compile("(!)?([\\w.-]+)(?:@(\\w+))?=([^/ ]+)(?:/(\\d+))?")
             .matcher(list)
             .results()
-            .map(
-                one ->
-                    new Address(
-                        one.group(2),
-                        requireNonNullElse(one.group(3), one.group(2)),
-                        ip(one.group(4)),
-                        Integer.parseInt(
-                            requireNonNullElse(
-                                one.group(5), one.group(4).contains(":") ? "64" : "24")),
-                        one.group(1) == null))
+            .map(one ->
+                new Address(
+                    one.group(2),
+                    requireNonNullElse(one.group(3), one.group(2)),
+                    ip(one.group(4)),
+                    Integer.parseInt(
+                        requireNonNullElse(one.group(5), one.group(4).contains(":") ? "64" : "24")),
+                    one.group(1) == null))
             .toList());
   }
 
@@ -49,38 +47,38 @@ class AddressChoiceTest {
       delimiter = '|',
       textBlock =
           """
-      # change             | --advertise | at setup | now | leads to members | result
-      none                 | | eth0=10.0.0.1 | eth0=10.0.0.9 eth0=10.0.0.1 | true | 10.0.0.1
-      unplugged cable      | | eth0=10.0.0.1 | !eth0=10.0.0.1 eth1=10.0.0.2 | true | 10.0.0.1
-      new lease            | | eth0=10.0.0.1 | eth0=10.0.0.2 | false | 10.0.0.2
-      dual stack           | | eth0=10.0.0.1 eth0=fd00::1 | eth0=fd00::1 eth0=10.0.0.2 | false | 10.0.0.2
-      late IPv4            | eth0 | eth0=10.0.0.1 | eth0=fd00::1 | true |
-      renamed              | eth0 | eth0=10.0.0.1 | ens3@eth0=10.0.0.2 | false | 10.0.0.2
-      bridged              | | eth0=10.0.0.1 | br0=10.0.0.2 | false | 10.0.0.2
-      own interface first  | | eth1=10.0.0.1 | eth0=10.0.0.3 eth1=10.0.0.2 | false | 10.0.0.2
-      swapped names        | eth0 | eth0=10.0.0.1 | eth0@eth1=10.5.0.1 eth1@eth0=10.0.0.2 | false | 10.0.0.2
-      swapped and late     | eth0 | eth0=10.0.0.1 | eth0@eth1=10.5.0.1 | false |
-      other interface      | | eth0=10.0.0.1 | eth1=10.5.0.1 | true |
-      wide VPN route       | | eth0=10.0.0.1 | tun0=10.8.0.1/8 | true |
-      container bridge     | | eth0=10.0.0.1 | docker0=10.0.0.2 | true |
-      public               | eth0 | eth0=10.0.0.1 | eth0=203.0.113.9 | true |
-      public from RFC 6598 | eth0 | eth0=100.64.0.1 | eth0=100.128.0.1 | true |
-      public IPv6          | eth0 | eth0=fd00::1 | eth0=2001:db8::1 | true |
-      always public        | | eth0=203.0.113.9 | eth0=198.51.100.9 | true | 198.51.100.9
-      foreign subnet       | | eth0=10.0.0.1 | eth0=192.168.1.5 | false |
-      routed subnet        | | eth0=10.0.0.1 | eth0=10.5.0.1 | true | 10.5.0.1
-      named interface      | eth0 | eth0=10.0.0.1 | eth0=10.5.0.1 | false | 10.5.0.1
-      cloud without subnet | | eth0=10.0.0.1/32 | eth0=10.0.0.2/32 | true | 10.0.0.2
-      floating /32         | | eth0=10.0.0.1 | eth0=10.0.0.100/32 eth0=10.0.0.2 | true | 10.0.0.2
-      only floating /32    | eth0 | eth0=10.0.0.1 | eth0=10.0.0.100/32 | true |
-      floating with label  | | eth0=10.0.0.1 | !eth0=10.0.0.100 | true |
-      floating seen before | | eth0=10.0.0.1 eth0=10.0.0.100 | eth0=10.0.0.100 eth0=10.0.0.2 | true | 10.0.0.2
-      second subnet        | eth0 | eth0=10.0.0.1 eth0=10.5.0.1 | eth0=10.5.0.1 | true |
-      temporary IPv6       | | eth0=fd00::1 | !eth0=fd00::abc eth0=fd00::2 | true | fd00::2
-      new IPv6 prefix      | | eth0=fd00::1 eth0=fd01::1 | eth0=fd01::1 | true | fd01::1
-      explicit and gone    | 10.0.0.1 | eth0=10.0.0.1 | eth0=10.0.0.2 | true |
-      explicit and renamed | 10.0.0.1 | eth0=10.0.0.1 | ens3=10.0.0.1 | false | 10.0.0.1
-      """)
+          # change             | --advertise | at setup | now | leads to members | result
+          none                 | | eth0=10.0.0.1 | eth0=10.0.0.9 eth0=10.0.0.1 | true | 10.0.0.1
+          unplugged cable      | | eth0=10.0.0.1 | !eth0=10.0.0.1 eth1=10.0.0.2 | true | 10.0.0.1
+          new lease            | | eth0=10.0.0.1 | eth0=10.0.0.2 | false | 10.0.0.2
+          dual stack           | | eth0=10.0.0.1 eth0=fd00::1 | eth0=fd00::1 eth0=10.0.0.2 | false | 10.0.0.2
+          late IPv4            | eth0 | eth0=10.0.0.1 | eth0=fd00::1 | true |
+          renamed              | eth0 | eth0=10.0.0.1 | ens3@eth0=10.0.0.2 | false | 10.0.0.2
+          bridged              | | eth0=10.0.0.1 | br0=10.0.0.2 | false | 10.0.0.2
+          own interface first  | | eth1=10.0.0.1 | eth0=10.0.0.3 eth1=10.0.0.2 | false | 10.0.0.2
+          swapped names        | eth0 | eth0=10.0.0.1 | eth0@eth1=10.5.0.1 eth1@eth0=10.0.0.2 | false | 10.0.0.2
+          swapped and late     | eth0 | eth0=10.0.0.1 | eth0@eth1=10.5.0.1 | false |
+          other interface      | | eth0=10.0.0.1 | eth1=10.5.0.1 | true |
+          wide VPN route       | | eth0=10.0.0.1 | tun0=10.8.0.1/8 | true |
+          container bridge     | | eth0=10.0.0.1 | docker0=10.0.0.2 | true |
+          public               | eth0 | eth0=10.0.0.1 | eth0=203.0.113.9 | true |
+          public from RFC 6598 | eth0 | eth0=100.64.0.1 | eth0=100.128.0.1 | true |
+          public IPv6          | eth0 | eth0=fd00::1 | eth0=2001:db8::1 | true |
+          always public        | | eth0=203.0.113.9 | eth0=198.51.100.9 | true | 198.51.100.9
+          foreign subnet       | | eth0=10.0.0.1 | eth0=192.168.1.5 | false |
+          routed subnet        | | eth0=10.0.0.1 | eth0=10.5.0.1 | true | 10.5.0.1
+          named interface      | eth0 | eth0=10.0.0.1 | eth0=10.5.0.1 | false | 10.5.0.1
+          cloud without subnet | | eth0=10.0.0.1/32 | eth0=10.0.0.2/32 | true | 10.0.0.2
+          floating /32         | | eth0=10.0.0.1 | eth0=10.0.0.100/32 eth0=10.0.0.2 | true | 10.0.0.2
+          only floating /32    | eth0 | eth0=10.0.0.1 | eth0=10.0.0.100/32 | true |
+          floating with label  | | eth0=10.0.0.1 | !eth0=10.0.0.100 | true |
+          floating seen before | | eth0=10.0.0.1 eth0=10.0.0.100 | eth0=10.0.0.100 eth0=10.0.0.2 | true | 10.0.0.2
+          second subnet        | eth0 | eth0=10.0.0.1 eth0=10.5.0.1 | eth0=10.5.0.1 | true |
+          temporary IPv6       | | eth0=fd00::1 | !eth0=fd00::abc eth0=fd00::2 | true | fd00::2
+          new IPv6 prefix      | | eth0=fd00::1 eth0=fd01::1 | eth0=fd01::1 | true | fd01::1
+          explicit and gone    | 10.0.0.1 | eth0=10.0.0.1 | eth0=10.0.0.2 | true |
+          explicit and renamed | 10.0.0.1 | eth0=10.0.0.1 | ens3=10.0.0.1 | false | 10.0.0.1
+          """)
   void resolvesAfterAChange(
       String change,
       @Nullable String advertise,

@@ -33,6 +33,7 @@ class NodeFilesTest {
           "",
           List.of("shop"),
           "fra",
+          /* role= */ "",
           /* isEphemeral= */ true,
           Optional.of(POLICY),
           List.of(),
@@ -44,9 +45,9 @@ class NodeFilesTest {
         Files.writeString(
             folder.resolve(NodeSetup.FILE),
             """
-        {"cluster_id": "1", "founder": false, "advertise": "lo", "name": "", "products": "shop",
-         "hosts": ["a.test", "b.test:443"]}
-        """);
+            {"cluster_id": "1", "founder": false, "advertise": "lo", "name": "", "products": "shop",
+             "hosts": ["a.test", "b.test:443"]}
+            """);
     NodeSetup setup = NodeSetup.read(file).orElseThrow();
     Files.writeString(file, setup.with(setup.advertise()).json());
     assertThat(NodeSetup.read(file).orElseThrow().hosts())

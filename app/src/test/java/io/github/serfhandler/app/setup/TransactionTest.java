@@ -82,9 +82,8 @@ class TransactionTest {
     Machine failing =
         new Machine(
             root, /* isRoot= */ true, argv -> Machine.local().programs().run(List.of("false")));
-    assertThatThrownBy(
-            () ->
-                Transaction.run(failing, "test", false, output::add, changes -> changes.write(KEY)))
+    assertThatThrownBy(() ->
+            Transaction.run(failing, "test", false, output::add, changes -> changes.write(KEY)))
         .hasMessageContainingAll(
             "sync -f " + root.resolve("etc"), "a power failure could undo them");
     assertThat(failing.read(KEY.path())).contains(KEY.content());
@@ -114,14 +113,13 @@ class TransactionTest {
   @ValueSource(strings = {"it failed", "it failed."})
   void undoesEverythingAfterAFailure(String reason) throws Exception {
     run(false, first -> first.write(new SystemFile(UNIT.path(), "old", Access.ROOT)));
-    assertThatThrownBy(
-            () ->
-                run(
-                    false,
-                    transaction -> {
-                      install(transaction);
-                      throw new FailedException(reason);
-                    }))
+    assertThatThrownBy(() ->
+            run(
+                false,
+                transaction -> {
+                  install(transaction);
+                  throw new FailedException(reason);
+                }))
         .hasMessage("it failed. The changes to configuration files and services were undone");
     assertThat(machine().read(UNIT.path())).contains("old");
     assertThat(mode(UNIT.path())).isEqualTo("rw-------");
@@ -133,15 +131,14 @@ class TransactionTest {
   @Test
   void restartsAUnitThatAnInterruptedRunLeftWithItsOldFiles() throws Exception {
     states.addAll(List.of("active", "enabled"));
-    assertThatThrownBy(
-            () ->
-                run(
-                    false,
-                    transaction -> {
-                      transaction.write(KEY);
-                      transaction.write(UNIT);
-                      throw new InterruptedException();
-                    }))
+    assertThatThrownBy(() ->
+            run(
+                false,
+                transaction -> {
+                  transaction.write(KEY);
+                  transaction.write(UNIT);
+                  throw new InterruptedException();
+                }))
         .isInstanceOf(InterruptedException.class);
     assertThat(run(false, TransactionTest::install)).isTrue();
     assertThat(calls).containsExactly("daemon-reload", "restart", "sync");

@@ -114,16 +114,15 @@ class BroadcastsIT {
     await()
         .during(OBSERVED)
         .pollInterval(Duration.ofMillis(500))
-        .untilAsserted(
-            () -> {
-              Count now = count();
-              assertThat(now.queries - before.queries).as("queries").isLessThanOrEqualTo(queries);
-              assertThat(now.events - before.events).as("events").isLessThanOrEqualTo(3);
-              assertThat(now.tagUpdates - before.tagUpdates)
-                  .as("tag updates")
-                  .isLessThanOrEqualTo(tagUpdates);
-              assertThat(nodes.get(0).log()).doesNotContain("config_updated");
-            });
+        .untilAsserted(() -> {
+          Count now = count();
+          assertThat(now.queries - before.queries).as("queries").isLessThanOrEqualTo(queries);
+          assertThat(now.events - before.events).as("events").isLessThanOrEqualTo(3);
+          assertThat(now.tagUpdates - before.tagUpdates)
+              .as("tag updates")
+              .isLessThanOrEqualTo(tagUpdates);
+          assertThat(nodes.get(0).log()).doesNotContain("config_updated");
+        });
   }
 
   @Test
@@ -189,11 +188,10 @@ class BroadcastsIT {
     AtomicLong last = new AtomicLong();
     await()
         .during(Duration.ofSeconds(4))
-        .until(
-            () -> {
-              long queries = count().queries;
-              return last.getAndSet(queries) == queries;
-            });
+        .until(() -> {
+          long queries = count().queries;
+          return last.getAndSet(queries) == queries;
+        });
     return count();
   }
 }

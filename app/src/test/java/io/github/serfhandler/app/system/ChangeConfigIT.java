@@ -102,13 +102,12 @@ class ChangeConfigIT {
     Files.setPosixFilePermissions(editor, PosixFilePermissions.fromString("rwx------"));
     String[] args = config(nodes.get(0), "edit", "p", key);
     String command = String.join(" ", Programs.command(args));
-    return programs.run(
-        child -> {
-          child.command("script", "-qefc", command, "/dev/null");
-          child.environment().put("VISUAL", "");
-          child.environment().put("EDITOR", editor + " --wait");
-          child.directory(temp.toFile());
-        });
+    return programs.run(child -> {
+      child.command("script", "-qefc", command, "/dev/null");
+      child.environment().put("VISUAL", "");
+      child.environment().put("EDITOR", editor + " --wait");
+      child.directory(temp.toFile());
+    });
   }
 
   @Test

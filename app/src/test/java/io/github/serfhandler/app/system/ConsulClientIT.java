@@ -54,7 +54,8 @@ class ConsulClientIT {
   private static final String VALUE = "greeting=v1";
   private static final String BACKEND =
       """
-      {"Name": "backend", "Port": 9001, "Tags": ["v1"], "Meta": {"team": "x"}}""";
+      {"Name": "backend", "Port": 9001, "Tags": ["v1"], "Meta": {"team": "x"}}\
+      """;
   private static final Set<String> KEY_INDEXES = Set.of("CreateIndex", "ModifyIndex", "LockIndex");
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
@@ -153,7 +154,8 @@ class ConsulClientIT {
         "PUT",
         "agent/service/register",
         """
-        {"Name": "api", "Port": 9000, "Tags": ["v1"], "Check": {"TTL": "5s"}}""");
+        {"Name": "api", "Port": 9000, "Tags": ["v1"], "Check": {"TTL": "5s"}}\
+        """);
 
     Waiting.until(
         "the service on the second node",

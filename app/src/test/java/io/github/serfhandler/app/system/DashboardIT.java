@@ -101,16 +101,15 @@ class DashboardIT {
         .start(
             timing,
             IntStream.range(0, options.length + 5)
-                .mapToObj(
-                    i ->
-                        switch (i) {
-                          case 0 -> "agent";
-                          case 1 -> "--rpc-addr=" + rpcAddr;
-                          case 2 -> "--conf-dir=" + temp.resolve("conf" + port);
-                          case 3 -> "--api-listen=127.0.0.1:" + port;
-                          case 4 -> "--log-level=debug";
-                          default -> options[i - 5];
-                        })
+                .mapToObj(i ->
+                    switch (i) {
+                      case 0 -> "agent";
+                      case 1 -> "--rpc-addr=" + rpcAddr;
+                      case 2 -> "--conf-dir=" + temp.resolve("conf" + port);
+                      case 3 -> "--api-listen=127.0.0.1:" + port;
+                      case 4 -> "--log-level=debug";
+                      default -> options[i - 5];
+                    })
                 .toArray(String[]::new))
         .awaitErr("HTTP API listening at")
         .awaitErr("listening to user events and queries");
@@ -156,7 +155,8 @@ class DashboardIT {
           Object.entries(%s).forEach(header => request.setRequestHeader(...header))
           try { request.send() } catch (error) { return error.name }
           return request.status + ' ' + request.responseText
-        })()"""
+        })()\
+        """
             .formatted(url, headers));
   }
 
@@ -235,6 +235,34 @@ class DashboardIT {
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
     browser.awaitText("3 nodes, 1 failed", "db1 failed db:1", "shop/web 2 of 2 in rotation");
+  }
+
+  @Test
+  void showsAChangeSetAsOneRollingUpdateAndOneEntry() throws IOException {
+    SerfNode node = serf.start(node("web1"));
+    open(node.rpcAddr());
+    browser.awaitText("All is well");
+    String entry = "{\"product\": \"shop\", \"key\": \"k%d\", \"version\": 1, \"content\": {}}";
+    Path backup =
+        Files.writeString(
+            temp.resolve("set.json"),
+            IntStream.range(0, 30).mapToObj(entry::formatted).toList().toString());
+    Path pass = temp.resolve("set.passed");
+    PackagedProgram unused =
+        agents.start(
+            "config",
+            "import",
+            backup.toString(),
+            "--message=after the fire",
+            "--rolling",
+            "--soak=1s",
+            "--verify=until [ -e %s ]; do sleep 0.1; done".formatted(pass),
+            "--conf-dir=" + temp.resolve("conf" + port),
+            "--rpc-addr=" + node.rpcAddr());
+    browser.awaitText("Rolling update of 30 keys of shop staged on 1 of 1 node");
+    Files.createFile(pass);
+    browser.awaitText("changed 30 keys of shop (k0, k1, ", "@web1: after the fire");
+    assertThat(browser.text()).containsOnlyOnce("changed 30 keys").doesNotContain("was added");
   }
 
   @Test
@@ -386,9 +414,9 @@ class DashboardIT {
 
   private static String row(String name, int host, String state, String... services) {
     return """
-        {"key": "%s", "address": "10.0.0.%d", "port": 7946, "state": "%s", "products": ["shop"],
-         "services": [%s], "down": [], "tags": []}
-        """
+    {"key": "%s", "address": "10.0.0.%d", "port": 7946, "state": "%s", "products": ["shop"],
+     "services": [%s], "down": [], "tags": []}
+    """
         .formatted(
             name,
             host,
@@ -403,17 +431,17 @@ class DashboardIT {
   private static String problem(
       String severity, String kind, String text, String about, String node) {
     return """
-        {"severity": "%s", "kind": "%s", "problem": "%s", "about": "%s", "nodes": ["%s"],
-         "reason": "why", "remedy": "see: serf-handler status", "since": ""}
-        """
+    {"severity": "%s", "kind": "%s", "problem": "%s", "about": "%s", "nodes": ["%s"],
+     "reason": "why", "remedy": "see: serf-handler status", "since": ""}
+    """
         .formatted(severity, kind, text, about, node);
   }
 
   /** Returns a consumer's reachability report for the three instances of shop/web. */
   private static String use(String node, String program, String reason, String... unreached) {
     return """
-        {"node": "%s", "program": "%s", "service": "shop/web", "instances": 3, "reached": %d, "unreached": [%s]}
-        """
+    {"node": "%s", "program": "%s", "service": "shop/web", "instances": 3, "reached": %d, "unreached": [%s]}
+    """
         .formatted(
             node,
             program,
@@ -548,8 +576,8 @@ class DashboardIT {
 
   private static String check(String service, String status) {
     return """
-        {"service": "%s", "check": "http", "status": "%s", "output": "", "since": "2026-01-01T00:00:00Z"}
-        """
+    {"service": "%s", "check": "http", "status": "%s", "output": "", "since": "2026-01-01T00:00:00Z"}
+    """
         .formatted(service, status);
   }
 
@@ -874,10 +902,10 @@ class DashboardIT {
                 web(2, "alive"),
                 down("web3", 3, "shop/web:80")),
             """
-        "reasons": {"web1": {"shop/web:80": "status 500"}, "web3": {"shop/web:80": "status 500"}},
-        "keys0": [["shop", "db", 12, "2026-01-01T00:00:00Z"]],
-        "rollouts": [{"about": "shop/db", "version": 13, "having": 2, "nodes": 3, "from": "lb1"}]
-        """,
+            "reasons": {"web1": {"shop/web:80": "status 500"}, "web3": {"shop/web:80": "status 500"}},
+            "keys0": [["shop", "db", 12, "2026-01-01T00:00:00Z"]],
+            "rollouts": [{"about": "shop/db", "version": 13, "having": 2, "nodes": 3, "from": "lb1"}]
+            """,
             section(
                 "problems",
                 problem("warning", "service", "unhealthy", "shop/web", "web1"),
@@ -903,9 +931,9 @@ class DashboardIT {
 
   private static String healthChange(String node, String transition, int second, String error) {
     return """
-        {"kind": "health", "about": "%1$s", "subject": "shop/web", "first": %3$d000, "last": %3$d000,
-         "text": "%1$s: shop/web:80 %2$s rotation: check failed at 2026-01-01T00:00:0%3$dZ: %4$s"}
-        """
+    {"kind": "health", "about": "%1$s", "subject": "shop/web", "first": %3$d000, "last": %3$d000,
+     "text": "%1$s: shop/web:80 %2$s rotation: check failed at 2026-01-01T00:00:0%3$dZ: %4$s"}
+    """
         .formatted(node, transition, second, error);
   }
 
@@ -1102,12 +1130,11 @@ class DashboardIT {
     try (FakeAgent fake = FakeAgent.start()) {
       fake.members(
           IntStream.range(0, 5000)
-              .mapToObj(
-                  i ->
-                      FakeMember.named("web%04d".formatted(i))
-                          .withStatus(i % 1000 == 999 ? "failed" : "alive")
-                          .withTag("products", "shop")
-                          .withTag("svc", "shop/web:8080"))
+              .mapToObj(i ->
+                  FakeMember.named("web%04d".formatted(i))
+                      .withStatus(i % 1000 == 999 ? "failed" : "alive")
+                      .withTag("products", "shop")
+                      .withTag("svc", "shop/web:8080"))
               .toArray(FakeMember[]::new));
       open(fake.rpcAddr());
       browser.awaitText("web0999, web1999, web2999 and 2 more: node failed", "web0000 alive");

@@ -8,8 +8,8 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -125,7 +125,7 @@ class DevLeftoversIT {
   @Test
   void theOtherNodesStartWithTheKeysOfAnEarlierRunUnlessTheClusterIsEmpty()
       throws InterruptedException {
-    ConfigStore first = store(temp.resolve("conf"));
+    LocalStore first = store(temp.resolve("conf"));
     Update value = Update.of(new Key("shop", "db"), 3, JsonObject.EMPTY);
     Update deletion = Update.ofDeletion(new Key("shop", "old"), 2);
     for (Update one :
@@ -133,7 +133,7 @@ class DevLeftoversIT {
       assertThat(first.apply(one, "event").changed()).isTrue();
     }
 
-    ConfigStore second = secondStore("agent", "--dev", "--nodes=2");
+    LocalStore second = secondStore("agent", "--dev", "--nodes=2");
     assertThat(second.products()).containsExactly("shop");
     assertThat(second.newest(value.key())).contains(value.version());
     assertThat(second.newest(deletion.key())).contains(deletion.version());
@@ -142,14 +142,14 @@ class DevLeftoversIT {
         .isEmpty();
   }
 
-  private ConfigStore secondStore(String... args) {
+  private LocalStore secondStore(String... args) {
     PackagedProgram program = programs.start(child -> child.directory(temp.toFile()), args);
     Matcher second = SECOND_NODE.matcher(program.awaitErr("Stop with").err());
     assertThat(second.find()).as(program.err()).isTrue();
     return store(Path.of(second.group(2)).resolveSibling("dev2"));
   }
 
-  private static ConfigStore store(Path directory) {
+  private static LocalStore store(Path directory) {
     return ConfigStoreSettings.open(
         Settings.defaults().with(SettingsTable.CONF_DIR, directory, "test"), notice -> {});
   }

@@ -138,19 +138,17 @@ class EscapingIT {
     outputs.put("log", agent.err());
     outputs.putAll(conf.texts());
 
-    SoftAssertions.assertSoftly(
-        softly -> {
-          outputs.forEach(
-              (name, text) ->
-                  softly
-                      .assertThat(text.replace('\t', ' ').split("\n", -1))
-                      .as(name)
-                      .allMatch(SafeText::isSafe, "has no control character")
-                      .noneMatch(line -> line.strip().startsWith("FORGED")));
-          for (String name : UNQUOTED) {
-            softly.assertThat(conf.text(name)).as(name).isNotEmpty().doesNotContain("$(", "`");
-          }
-        });
+    SoftAssertions.assertSoftly(softly -> {
+      outputs.forEach((name, text) ->
+          softly
+              .assertThat(text.replace('\t', ' ').split("\n", -1))
+              .as(name)
+              .allMatch(SafeText::isSafe, "has no control character")
+              .noneMatch(line -> line.strip().startsWith("FORGED")));
+      for (String name : UNQUOTED) {
+        softly.assertThat(conf.text(name)).as(name).isNotEmpty().doesNotContain("$(", "`");
+      }
+    });
   }
 
   private void register(Map<String, String> outputs) {

@@ -262,11 +262,10 @@ class EventByHandIT {
         child ->
             child
                 .command()
-                .replaceAll(
-                    part ->
-                        part.equals("io.github.serfhandler.app.Main")
-                            ? "Own"
-                            : part.endsWith("/serf-handler.jar") ? part + ":" + own : part);
+                .replaceAll(part ->
+                    part.equals("io.github.serfhandler.app.Main")
+                        ? "Own"
+                        : part.endsWith("/serf-handler.jar") ? part + ":" + own : part);
     PackagedProgram program = run(query("load").andThen(itsMain));
     assertThat(program.out()).isEqualTo("from its own program");
     assertThat(program.err()).isEmpty();

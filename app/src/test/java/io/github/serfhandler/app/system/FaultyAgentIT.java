@@ -125,12 +125,11 @@ class FaultyAgentIT {
         fault("huge bytes", modified(body -> MsgpackValues.claimedBytes(-1))),
         fault(
             "a huge list of members",
-            modified(
-                body ->
-                    MsgpackValues.concat(
-                        new byte[] {(byte) 0x81},
-                        MsgpackValues.encode("Members"),
-                        MsgpackValues.claimedArray(-1)))),
+            modified(body ->
+                MsgpackValues.concat(
+                    new byte[] {(byte) 0x81},
+                    MsgpackValues.encode("Members"),
+                    MsgpackValues.claimedArray(-1)))),
         fault("a list in place of the header", x -> x.raw(x.encode(List.of(1, 2, 3)))),
         fault("a text in place of the body", x -> x.reply("members")),
         fault("nothing in the body", x -> x.reply(MsgpackValues.map())),

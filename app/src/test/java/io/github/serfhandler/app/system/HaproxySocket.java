@@ -81,12 +81,11 @@ public record HaproxySocket(Path path) {
         () -> {
           List<String> inUse = new ArrayList<>();
           servers(backend)
-              .forEach(
-                  (endpoint, state) -> {
-                    if (state.startsWith("weight ") && !state.equals("weight 0")) {
-                      inUse.add(endpoint);
-                    }
-                  });
+              .forEach((endpoint, state) -> {
+                if (state.startsWith("weight ") && !state.equals("weight 0")) {
+                  inUse.add(endpoint);
+                }
+              });
           assertThat(inUse).containsExactlyInAnyOrderElementsOf(endpoints);
         });
   }

@@ -332,11 +332,11 @@ class HealthIT {
     PackagedProgram unused =
         agent(
                 """
-            log.level: debug
-            services:
-              - {name: web, port: 80, checks: [%1$s]}
-              - {name: db, port: 5432, active_standby: on, checks: [%1$s]}
-            """
+                log.level: debug
+                services:
+                  - {name: web, port: 80, checks: [%1$s]}
+                  - {name: db, port: 5432, active_standby: on, checks: [%1$s]}
+                """
                     .formatted(check))
             .awaitErr("listening to user events and queries");
     for (ConfDir node : List.of(new ConfDir(temp.resolve("conf")), other)) {

@@ -194,11 +194,10 @@ class MembershipIT {
     List<Callable<Boolean>> tasks = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String name = "dead-" + i;
-      tasks.add(
-          () -> {
-            list.release(name, closed, original.primary());
-            return true;
-          });
+      tasks.add(() -> {
+        list.release(name, closed, original.primary());
+        return true;
+      });
     }
     ExecutorService threads = Executors.newFixedThreadPool(25);
     for (Future<Boolean> task : threads.invokeAll(tasks)) {

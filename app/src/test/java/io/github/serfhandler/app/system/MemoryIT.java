@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.files.FileStore;
@@ -122,8 +122,8 @@ class MemoryIT {
   @Test
   void runKeepsSupervisingAndReportsTheError() throws Exception {
     Path conf = temp.resolve("conf");
-    ConfigStore store =
-        new ConfigStore(
+    LocalStore store =
+        new LocalStore(
             conf,
             new FileStore(Clock.systemUTC(), notice -> {}),
             Clock.systemUTC(),
@@ -150,7 +150,7 @@ class MemoryIT {
     awaitProblem("serf-handler run for sh ran out of memory");
   }
 
-  private static void publish(ConfigStore store, int version, String value)
+  private static void publish(LocalStore store, int version, String value)
       throws InterruptedException {
     JsonObject content = JsonValue.parse("{\"a\":" + value + "}").asObject();
     UpdateResult unused = store.apply(Update.of(new Key("p", "app"), version, content), "test");
@@ -168,7 +168,7 @@ class MemoryIT {
     String name = "k".repeat(55);
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
     UpdateResult unused =
-        new ConfigStore(conf.folder(), files, Clock.systemUTC(), 1, notice -> {})
+        new LocalStore(conf.folder(), files, Clock.systemUTC(), 1, notice -> {})
             .apply(Update.of(new Key("p", name + 0), 1, JsonObject.EMPTY), "test");
     // Copy the files directly, because the store would sync to disk twice for each key.
     for (int i = 0; i < KEYS; i++) {

@@ -70,19 +70,21 @@ class ProblemsIT {
         serf.startJoined(
             List.of(
                 SerfOptions.named("healthy").withTag("products", "shop"),
-                // Reserves room for the peer port, so that only a service can exceed the tag limit.
-                SerfOptions.named("faulty")
-                    .withTag("products", "shop")
-                    .withTag("config_peer", "12345")));
+                SerfOptions.named("faulty").withTag("products", "shop")));
     healthy = nodes.get(0);
     faulty = nodes.get(1);
     signingKey = write(shared.resolve("ops.key"), KEY.text());
     write(shared.resolve("secret"), SECRET + 1);
-    Path settings =
-        write(shared.resolve("settings.yml"), settings(healthy, shared, FreePort.find()));
+    int port = FreePort.find();
+    Path settings = write(shared.resolve("settings.yml"), settings(healthy, shared, port));
     PackagedProgram unused = sharedPrograms.start("agent", "--config=" + settings);
     Waiting.until(
         "the peer port", () -> assertThat(healthy.cli(List.of("info"))).contains("_peer"));
+    // Until it has caught up, the healthy node would wait for a peer port that nothing serves yet.
+    Waiting.until(
+        "the catch-up", () -> assertThat(get(port, "/health/ready").statusCode()).isEqualTo(200));
+    // Reserves room for the peer port, so that only a service can exceed the tag limit.
+    faulty.setTag("config_peer", "12345");
   }
 
   @BeforeEach
@@ -164,10 +166,14 @@ class ProblemsIT {
   }
 
   private String metrics() throws IOException, InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:" + api + "/metrics");
+    return get(api, "/metrics").body();
+  }
+
+  private static HttpResponse<String> get(int port, String path)
+      throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + port + path);
     return HttpClient.newHttpClient()
-        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-        .body();
+        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
   }
 
   /**
@@ -187,10 +193,8 @@ class ProblemsIT {
         "the problems and their reasons",
         () -> {
           List<Problem> problems = new ArrayList<>(problems(temp));
-          problems.removeIf(
-              one ->
-                  optional.contains(one.code())
-                      && Stream.of(reasons).allMatch(one.reason()::contains));
+          problems.removeIf(one ->
+              optional.contains(one.code()) && Stream.of(reasons).allMatch(one.reason()::contains));
           assertThat(problems)
               .extracting(Problem::code)
               .containsExactlyInAnyOrderElementsOf(expected.keySet());

@@ -6,8 +6,8 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -179,8 +179,8 @@ class PurgeIT {
     assertThat(copies()).isEmpty();
 
     // The next member event finds a marker that was stored but not applied.
-    ConfigStore store =
-        new ConfigStore(
+    LocalStore store =
+        new LocalStore(
             temp.resolve("e"),
             new FileStore(Clock.systemUTC(), text -> {}),
             Clock.systemUTC(),

@@ -321,10 +321,9 @@ class ReloadIT {
     settings("products: p\n");
     String command = String.join(" ", Programs.command("agent", "--config=" + file));
     PackagedProgram terminal =
-        programs.start(
-            child ->
-                child.command(
-                    "script", "-qfc", command + " --rpc-addr=" + agent.rpcAddr(), "/dev/null"));
+        programs.start(child ->
+            child.command(
+                "script", "-qfc", command + " --rpc-addr=" + agent.rpcAddr(), "/dev/null"));
     conf.awaitNodes("p", "web", "fake");
     ProcessHandle program =
         terminal

@@ -113,13 +113,12 @@ class RollingConfigIT {
     all =
         serf.startJoined(
             IntStream.range(0, 5)
-                .mapToObj(
-                    i ->
-                        SerfOptions.named(i == 0 ? "lb" : "web" + i)
-                            // With the "local" profile, a busy node would soon be treated as
-                            // unresponsive.
-                            .withProfile("lan")
-                            .withTag("products", "shop"))
+                .mapToObj(i ->
+                    SerfOptions.named(i == 0 ? "lb" : "web" + i)
+                        // With the "local" profile, a busy node would soon be treated as
+                        // unresponsive.
+                        .withProfile("lan")
+                        .withTag("products", "shop"))
                 .toList());
     lb = all.get(0);
     nodes = all.subList(1, 5);
@@ -206,12 +205,12 @@ class RollingConfigIT {
     return agent(
         node,
         """
-            config.rules: [{match: shop/web, run: [/bin/sh, -e, %s], timeout: 10m, quiet: 10ms}]
-            services:
-              - name: shop/web
-                port: %d
-                checks: [{http: "http://%s:%d/", interval: 1s, timeout: 30s}]
-            """
+        config.rules: [{match: shop/web, run: [/bin/sh, -e, %s], timeout: 10m, quiet: 10ms}]
+        services:
+          - name: shop/web
+            port: %d
+            checks: [{http: "http://%s:%d/", interval: 1s, timeout: 30s}]
+        """
             .formatted(script, PORT, node.host(), PORT));
   }
 

@@ -224,10 +224,9 @@ class RolloutIT {
     // The version is sent after all batches, however long they take.
     Awaitility.await("the version")
         .forever()
-        .until(
-            () ->
-                !rollout.isRunning()
-                    || (Files.exists(received) && Files.readString(received).contains(version)));
+        .until(() ->
+            !rollout.isRunning()
+                || (Files.exists(received) && Files.readString(received).contains(version)));
     Waiting.until("the version", () -> assertThat(received).content().contains(version));
     for (SerfNode node : nodes) {
       assertThat(cluster.program(node).err()).contains("staged p/older version 2 in batch");

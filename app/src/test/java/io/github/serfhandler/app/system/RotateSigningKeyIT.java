@@ -6,7 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.FileStore;
@@ -99,14 +99,14 @@ class RotateSigningKeyIT {
           + Files.writeString(
               folder.resolve("settings.yml"),
               """
-          rpc.addr: %s
-          conf_dir: %s/conf
-          keyring_file: %2$s/keyring.json
-          peer.listen: %s:7947
-          config.fleet: prod
-          config.trusted: ['%s']
-          %s
-          """
+              rpc.addr: %s
+              conf_dir: %s/conf
+              keyring_file: %2$s/keyring.json
+              peer.listen: %s:7947
+              config.fleet: prod
+              config.trusted: ['%s']
+              %s
+              """
                   .formatted(
                       node.rpcAddr(), folder, node.host(), trusted.replace(",", "','"), extra));
     }
@@ -148,8 +148,8 @@ class RotateSigningKeyIT {
       run("config " + words + " --signing-key=@old.key --all-at-once").assertDone();
     }
 
-    ConfigStore store() {
-      return new ConfigStore(
+    LocalStore store() {
+      return new LocalStore(
           folder.resolve("conf"),
           new FileStore(Clock.systemUTC(), line -> {}),
           Clock.systemUTC(),
@@ -162,12 +162,11 @@ class RotateSigningKeyIT {
       Map<String, Version> values = new TreeMap<>();
       store()
           .states(product)
-          .forEach(
-              (name, state) ->
-                  state
-                      .version()
-                      .filter(one -> !one.deleted())
-                      .ifPresent(one -> values.put(name, one)));
+          .forEach((name, state) ->
+              state
+                  .version()
+                  .filter(one -> !one.deleted())
+                  .ifPresent(one -> values.put(name, one)));
       return values;
     }
 

@@ -71,7 +71,8 @@ class SampleOutputIT {
           socket: $PWD/haproxy.sock
           reload: [sh, -c, 'haproxy -D -f haproxy.cfg -p pid -sf \\$(cat pid) >haproxy.log 2>&1']
       END
-      start lb1 4""";
+      start lb1 4\
+      """;
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;

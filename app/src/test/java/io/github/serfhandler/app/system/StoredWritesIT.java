@@ -220,16 +220,15 @@ class StoredWritesIT {
     for (int i = 0; i < 6; i++) {
       Path file = Files.writeString(temp.resolve("race" + i + ".json"), "{\"a\": " + i + "}");
       commands.add(
-          new FutureTask<>(
-              () ->
-                  Run.of(
-                      "config",
-                      "publish",
-                      "shop",
-                      "race",
-                      file.toString(),
-                      "--json",
-                      "--config=" + temp.resolve("a.yml"))));
+          new FutureTask<>(() ->
+              Run.of(
+                  "config",
+                  "publish",
+                  "shop",
+                  "race",
+                  file.toString(),
+                  "--json",
+                  "--config=" + temp.resolve("a.yml"))));
     }
     commands.forEach(command -> new Thread(command).start());
     List<Long> versions = new ArrayList<>();

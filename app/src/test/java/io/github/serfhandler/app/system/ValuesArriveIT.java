@@ -102,13 +102,12 @@ class ValuesArriveIT {
     StringBuilder lines = new StringBuilder();
     ((JsonObject) JsonValue.parse(json))
         .written()
-        .forEach(
-            (name, value) ->
-                lines
-                    .append(JsonValue.of(name).compact())
-                    .append(": ")
-                    .append(value.compact())
-                    .append('\n'));
+        .forEach((name, value) ->
+            lines
+                .append(JsonValue.of(name).compact())
+                .append(": ")
+                .append(value.compact())
+                .append('\n'));
     return lines.toString();
   }
 

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 class WithoutDaemonPageIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern STEP = Pattern.compile("(?ms)(.*?)^```(\\w*)\n.*?^```\n");
-  private static final Pattern FILE = Pattern.compile("(?s).*`(/[^`]+|\\w+\\.(?:json|yml|java))`");
+  private static final Pattern FILE =
+      Pattern.compile("(?s).*`(/[^`]+|[\\w/]+\\.(?:json|yml|java))`");
   private static final String SERVERS = "## Install on servers";
 
   /**
@@ -64,7 +65,8 @@ class WithoutDaemonPageIT {
       """
       sed 's/web/db/g; /bind/s/0.1/0.2/; /retry_join/s/0.2/0.1/; s/"80"/"3306"/' /etc/serf/serf.json >db1.json
       SERF_RPC_ADDR=127.0.0.1:7374 SERF_HANDLER_CONF_DIR=$PWD/db1 \
-      serf agent -config-file=db1.json -rpc-addr=127.0.0.1:7374 >db1.log 2>&1 &""";
+      serf agent -config-file=db1.json -rpc-addr=127.0.0.1:7374 >db1.log 2>&1 &\
+      """;
 
   /** Replaces systemd, and runs the programs of the two units as jobs of the shell. */
   private static final String SYSTEMCTL =
@@ -76,7 +78,8 @@ class WithoutDaemonPageIT {
           serf-handler) serf-handler agent --api-socket="$PWD/api.sock" >daemon.log 2>&1 & ;;
           *) return 1 ;;
         esac
-      }""";
+      }\
+      """;
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
@@ -86,7 +89,6 @@ class WithoutDaemonPageIT {
     String page = page();
     try (Namespaces machine = Namespaces.ofNetwork()) {
       Terminal terminal = open(machine);
-      check(terminal, "mkdir -p app/target; cp -rL '" + ROOT + "/app/target/lib' app/target", "");
       check(terminal, "etcd --enable-v2 >etcd.log 2>&1 &", "");
 
       follow(terminal, page.substring(0, page.indexOf(SERVERS)));

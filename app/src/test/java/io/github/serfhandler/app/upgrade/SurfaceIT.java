@@ -217,11 +217,10 @@ class SurfaceIT {
     if (value instanceof JsonObject object) {
       object
           .members()
-          .forEach(
-              (name, member) -> {
-                today.add(path + name);
-                addMembers(path + name + ".", member);
-              });
+          .forEach((name, member) -> {
+            today.add(path + name);
+            addMembers(path + name + ".", member);
+          });
     } else if (value instanceof JsonArray list) {
       list.elements().forEach(element -> addMembers(path, element));
     }

@@ -15,11 +15,11 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PublicKey;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -382,11 +382,11 @@ abstract class UpgradeCases {
   @PerRelease(since = EIGHTH)
   void keepsPurgeMarkersAndReplacedSignatures() throws Exception {
     try (OldNode node = new OldNode(programs, temp, release, "r9")) {
-      ConfigStore store = store(node);
+      LocalStore store = store(node);
       String settings = Files.readString(node.beside("r9.yml"));
       Trust onlyNew =
           Trust.of(List.of(PublicKey.parse(settings.replaceFirst("(?s).*(new:[\\w-]+).*", "$1"))));
-      Replica replica = new Replica(store, onlyNew, UpdateValidator.ACCEPT_ALL);
+      LocalReplica replica = new LocalReplica(store, onlyNew, UpdateValidator.ACCEPT_ALL);
 
       Update resigned = replica.newest(Key.parse("shop/resigned")).orElseThrow();
       assertThat(onlyNew.hasSigned(resigned.key(), resigned.version(), resigned.signature()))
@@ -455,11 +455,8 @@ abstract class UpgradeCases {
 
       assertThat(node.file("services.json")).content().doesNotContain("unready");
       assertThat(LiveFiles.below(node.file(".serf-handler/ttl-checks"), name -> true))
-          .anySatisfy(
-              report ->
-                  assertThat(report)
-                      .content()
-                      .contains("after the upgrade", "\"never_healthy\":true"));
+          .anySatisfy(report ->
+              assertThat(report).content().contains("after the upgrade", "\"never_healthy\":true"));
     }
   }
 
@@ -488,9 +485,9 @@ abstract class UpgradeCases {
     }
   }
 
-  private static ConfigStore store(OldNode node) {
+  private static LocalStore store(OldNode node) {
     Clock clock = Clock.systemUTC();
-    return new ConfigStore(
+    return new LocalStore(
         node.file(""), new FileStore(clock, notice -> {}), clock, 5, notice -> {});
   }
 
@@ -503,10 +500,9 @@ abstract class UpgradeCases {
     assertThat(now.members()).containsOnlyKeys(before.members().keySet());
     before
         .members()
-        .forEach(
-            (id, service) ->
-                assertThat(now.required(id).asObject().members())
-                    .containsAllEntriesOf(service.asObject().members()));
+        .forEach((id, service) ->
+            assertThat(now.required(id).asObject().members())
+                .containsAllEntriesOf(service.asObject().members()));
   }
 
   /** Returns the node r8, and lets its handler ({@code compat/ChangeLog.java}) succeed. */

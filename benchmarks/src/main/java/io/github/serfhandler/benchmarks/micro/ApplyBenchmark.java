@@ -2,6 +2,7 @@ package io.github.serfhandler.benchmarks.micro;
 
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.files.FileStore;
@@ -27,11 +28,11 @@ public class ApplyBenchmark {
   private static final int KEYS = 50;
 
   private Path folder = Path.of("");
-  private ConfigStore store = store(folder);
+  private LocalStore store = store(folder);
   private long version;
 
-  private static ConfigStore store(Path folder) {
-    return new ConfigStore(
+  private static LocalStore store(Path folder) {
+    return new LocalStore(
         folder,
         new FileStore(Clock.systemUTC(), warning -> {}),
         Clock.systemUTC(),

@@ -113,13 +113,12 @@ public final class AgentErrors {
   static SerfKeyException ofKeys(SerfCommandException e, KeyResponse response) {
     StringBuilder message = new StringBuilder(String.valueOf(e.getMessage()));
     new TreeMap<>(response.messages())
-        .forEach(
-            (node, text) ->
-                message
-                    .append("; ")
-                    .append(Texts.escaped(node))
-                    .append(": ")
-                    .append(Texts.folded(text)));
+        .forEach((node, text) ->
+            message
+                .append("; ")
+                .append(Texts.escaped(node))
+                .append(": ")
+                .append(Texts.folded(text)));
     return new SerfKeyException(message.toString(), e.reason(), e.agentText(), response);
   }
 

@@ -279,16 +279,15 @@ public record ConsumerReports(
       }
     }
     List<Problem> doubts = new ArrayList<>();
-    users.forEach(
-        (service, nodes) ->
-            doubts.add(
-                Problem.warning(
-                        ProblemCode.CONNECTION_FAILED,
-                        "a connection to " + service + " has just failed")
-                    .because("an instance is restarting, or its port is closed")
-                    .fix("to find the instance, run on the consumer: serf-handler why " + service)
-                    .naming(service)
-                    .on(nodes)));
+    users.forEach((service, nodes) ->
+        doubts.add(
+            Problem.warning(
+                    ProblemCode.CONNECTION_FAILED,
+                    "a connection to " + service + " has just failed")
+                .because("an instance is restarting, or its port is closed")
+                .fix("to find the instance, run on the consumer: serf-handler why " + service)
+                .naming(service)
+                .on(nodes)));
     return doubts;
   }
 
@@ -314,15 +313,14 @@ public record ConsumerReports(
         problems.add(problem.on(others));
       }
     }
-    users.forEach(
-        (service, all) -> {
-          for (ConsumerReport use : all) {
-            if (!use.reachesAll()) {
-              long time = since.getOrDefault(List.of(use.node(), service), 0L);
-              problems.add(use.problem(all).found(time));
-            }
-          }
-        });
+    users.forEach((service, all) -> {
+      for (ConsumerReport use : all) {
+        if (!use.reachesAll()) {
+          long time = since.getOrDefault(List.of(use.node(), service), 0L);
+          problems.add(use.problem(all).found(time));
+        }
+      }
+    });
     if (!truncated.isEmpty()) {
       problems.add(
           Problem.note(ProblemCode.STATUS_INCOMPLETE, "the lists of consumers are incomplete")

@@ -124,18 +124,12 @@ final class GuardChecks {
     }
     guarded
         .view()
-        .forEachService(
-            (service, inRotation) -> {
-              boolean hasRetained = !guarded.rotation().service(service).retained().isEmpty();
-              if (isAllowed.test(service) && (isSuspected || hasRetained)) {
-                add(
-                    service,
-                    inRotation,
-                    lost.getOrDefault(service, Set.of()),
-                    hasRetained,
-                    guarded);
-              }
-            });
+        .forEachService((service, inRotation) -> {
+          boolean hasRetained = !guarded.rotation().service(service).retained().isEmpty();
+          if (isAllowed.test(service) && (isSuspected || hasRetained)) {
+            add(service, inRotation, lost.getOrDefault(service, Set.of()), hasRetained, guarded);
+          }
+        });
     for (Check one : checks.values()) {
       Optional.ofNullable(before.get(one.endpoint)).ifPresent(one::resume);
     }

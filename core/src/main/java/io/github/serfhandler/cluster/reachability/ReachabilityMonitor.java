@@ -16,6 +16,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.ReactiveWorker;
 import io.github.serfhandler.schedule.Scheduler;
@@ -180,18 +181,22 @@ public final class ReachabilityMonitor implements AutoCloseable {
       boolean isMassLoss,
       Predicate<String> isAllowed) {
     long now = scheduler.nanoTime();
+    boolean hasWork;
+    Reachability results;
     synchronized (guard) {
       // A sign has lasted until the first snapshot without it.
       if (isMassLoss || wasMassLoss) {
         guard.suspect(now);
       }
       wasMassLoss = isMassLoss;
-      if (guard.update(guarded, losses, isAllowed, now)) {
-        worker.start(this::step, log);
-        worker.signal();
-      }
-      return guard.results();
+      hasWork = guard.update(guarded, losses, isAllowed, now);
+      results = guard.results();
     }
+    if (hasWork) {
+      worker.start(this::step, log);
+      worker.signal();
+    }
+    return results;
   }
 
   /** Returns the results of the {@link GuardChecks} so far. Does not block. */
@@ -279,10 +284,10 @@ public final class ReachabilityMonitor implements AutoCloseable {
             one, isRefused ? Reason.of(Reason.Code.REFUSED) : Reason.other(error), begin);
       }
       reports = List.copyOf(reach.uses(now));
-      uses.set(reports);
       hasZones = !zones.services().isEmpty();
       wait = Math.max(forGuard.isEmpty() ? reach.remaining(now) : 0, nextConnection - now);
     }
+    uses.set(reports);
     updateFailing(hasZones ? failingRequests.get() : Set.of());
     logChanges(reports);
     if (isGuarding || !failing.isEmpty() || reports.stream().anyMatch(ConsumerReport::isInDoubt)) {
@@ -322,6 +327,10 @@ public final class ReachabilityMonitor implements AutoCloseable {
     return uses.get();
   }
 
+  public Input useChanges() {
+    return uses;
+  }
+
   /**
    * Returns this node's reachability problems, rated as if there were no other consumers. Inferred
    * dependencies are excluded.
@@ -348,25 +357,26 @@ public final class ReachabilityMonitor implements AutoCloseable {
       updateTracker(now);
       query
           .seconds()
-          .forEach(
-              (node, seconds) ->
-                  doubts.addAll(
-                      reach.doubts(
-                          instance -> instance.node().equals(node),
-                          Duration.ofSeconds(seconds).toNanos(),
-                          now)));
+          .forEach((node, seconds) ->
+              doubts.addAll(
+                  reach.doubts(
+                      instance -> instance.node().equals(node),
+                      Duration.ofSeconds(seconds).toNanos(),
+                      now)));
     }
     worker.signal();
     return ReachabilityQuery.answer(doubts);
   }
 
   /** Returns the response to a query. Does not wait for the connections that the query triggers. */
-  public synchronized byte[] answer(DependencyQuery query) {
+  public byte[] answer(DependencyQuery query) {
     boolean isConnecting = false;
     if (query.proof().isPresent()) {
-      long now = scheduler.nanoTime();
-      updateTracker(now);
-      isConnecting = reach.scheduleRechecks(query.asker(), query.proof().get().toNanos(), now);
+      synchronized (this) {
+        long now = scheduler.nanoTime();
+        updateTracker(now);
+        isConnecting = reach.scheduleRechecks(query.asker(), query.proof().get().toNanos(), now);
+      }
       worker.signal();
     }
     return ConsumerReports.answer(uses(), query.first(), isConnecting);
@@ -391,10 +401,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
     return uses().stream()
         .filter(use -> !use.isInferred() && use.unreached().containsKey(query.node()))
         .filter(use -> query.isAbout(use.service()))
-        .map(
-            use ->
-                Reason.unreachable(
-                    use.service(), "", use.unreached().getOrDefault(query.node(), Reason.NONE)))
+        .map(use ->
+            Reason.unreachable(
+                use.service(), "", use.unreached().getOrDefault(query.node(), Reason.NONE)))
         .findFirst()
         .orElse(Reason.NONE);
   }

@@ -85,7 +85,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     List<UnconfirmedTarget> ordered = new ArrayList<>(doubts);
     ordered.sort(
         Comparator.comparing((UnconfirmedTarget doubt) -> doubt.seconds == 0)
-            .thenComparing(UnconfirmedTarget::seconds));
+            .thenComparingLong(UnconfirmedTarget::seconds));
     List<UnconfirmedTarget> sent = MessageSize.fitting(ordered, ReachabilityQuery::json, MAX_BYTES);
     Reason others = Reason.unreachable("others", "", Reason.of(Reason.Code.CONNECTING));
     OptionalLong omitted = ordered.stream().skip(sent.size()).mapToLong(one -> one.seconds).min();

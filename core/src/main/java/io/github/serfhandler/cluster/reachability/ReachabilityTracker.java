@@ -197,22 +197,21 @@ final class ReachabilityTracker {
     zoneMinimum =
         zones.services().isEmpty() || snapshot.zoneOf(self).isEmpty() ? 0 : zones.minimum();
     Predicate<Instance> isLocal = snapshot::isInOwnZone;
-    targets.forEach(
-        (service, found) -> {
-          boolean canFailOver =
-              zoneMinimum > 0
-                  && zones.appliesTo(service, found.instances())
-                  && !found.instances().stream().allMatch(isLocal);
-          Set<Instance> loaded =
-              canFailOver ? new HashSet<>(Instance.withLoad(found.instances())) : Set.of();
-          for (ProbeState state : found.states()) {
-            state.isPreferred =
-                canFailOver && loaded.contains(state.instance) && isLocal.test(state.instance);
-          }
-          if (canFailOver) {
-            schedulePreferred(service, now);
-          }
-        });
+    targets.forEach((service, found) -> {
+      boolean canFailOver =
+          zoneMinimum > 0
+              && zones.appliesTo(service, found.instances())
+              && !found.instances().stream().allMatch(isLocal);
+      Set<Instance> loaded =
+          canFailOver ? new HashSet<>(Instance.withLoad(found.instances())) : Set.of();
+      for (ProbeState state : found.states()) {
+        state.isPreferred =
+            canFailOver && loaded.contains(state.instance) && isLocal.test(state.instance);
+      }
+      if (canFailOver) {
+        schedulePreferred(service, now);
+      }
+    });
   }
 
   /**

@@ -7,6 +7,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.Collection;
@@ -51,6 +52,10 @@ public final class RequiredServices implements SnapshotListener {
   /** Returns one critical problem for each required service without an instance. */
   public List<Problem> problems() {
     return problems.get();
+  }
+
+  public Input problemChanges() {
+    return problems;
   }
 
   private static boolean hasNoInstance(View view, ServiceName name) {

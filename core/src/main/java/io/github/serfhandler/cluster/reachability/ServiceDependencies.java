@@ -83,13 +83,12 @@ final class ServiceDependencies {
     Settings present = settings;
     SortedMap<String, Dependency> used = new TreeMap<>();
     view.products()
-        .forEach(
-            (product, services) -> {
-              for (String service : services.keySet()) {
-                ServiceName name = new ServiceName(product, service);
-                use(name, present).ifPresent(use -> used.put(name.toString(), use));
-              }
-            });
+        .forEach((product, services) -> {
+          for (String service : services.keySet()) {
+            ServiceName name = new ServiceName(product, service);
+            use(name, present).ifPresent(use -> used.put(name.toString(), use));
+          }
+        });
     return used;
   }
 

@@ -15,15 +15,14 @@ final class Smallest {
       return List.of();
     }
     PriorityQueue<T> smallest = new PriorityQueue<>(order.reversed());
-    all.forEach(
-        one -> {
-          if (smallest.size() < max) {
-            smallest.add(one);
-          } else if (order.compare(one, smallest.element()) < 0) {
-            smallest.remove();
-            smallest.add(one);
-          }
-        });
+    all.forEach(one -> {
+      if (smallest.size() < max) {
+        smallest.add(one);
+      } else if (order.compare(one, smallest.element()) < 0) {
+        smallest.remove();
+        smallest.add(one);
+      }
+    });
     return smallest.stream().sorted(order).toList();
   }
 }

@@ -97,11 +97,10 @@ public final class AbsentNodes {
    */
   static List<Problem> ofExpected(Catalog catalog, Set<String> absent, KnownNodes known, long now) {
     Set<String> recent = new TreeSet<>(absent);
-    recent.removeIf(
-        name ->
-            Reactions.isDue(
-                TimeUnit.NANOSECONDS.convert(
-                    MAX_REBOOT.minus(known.failedFor(name, now)).plusMillis(1))));
+    recent.removeIf(name ->
+        Reactions.isDue(
+            TimeUnit.NANOSECONDS.convert(
+                MAX_REBOOT.minus(known.failedFor(name, now)).plusMillis(1))));
     Set<String> overdue = new TreeSet<>(absent);
     overdue.removeAll(recent);
     List<Problem> problems = new ArrayList<>(notes(recent, name -> hasShutDown(catalog, name)));

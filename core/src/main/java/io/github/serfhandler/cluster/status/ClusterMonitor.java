@@ -1,7 +1,5 @@
 package io.github.serfhandler.cluster.status;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.StateTag;
 import io.github.serfhandler.catalog.View;
@@ -28,13 +26,13 @@ import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.schedule.Activity;
-import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Loop;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
-import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.replication.RecordExchange;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -45,20 +43,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's view of the other nodes. It feeds the {@link NodeMemory}, responds to their status
- * queries, and queries them while someone is watching the status. Thread-safe.
+ * queries, and queries them while someone is watching the status. Thread-safe: a {@link Loop} owns
+ * the state and publishes a {@link Published} value, and a second one waits for the responses.
  *
  * <p>On a new node, the monitor sends one query if some members run an earlier release, which has
  * no other way to learn that serf-handler runs here. It then sends nothing until {@link
- * #requestStatus} is called. While a person is watching, it queries every five seconds. For
- * monitoring programs, which poll every node, the queries are background work within the {@link
- * GossipBudget}. A node that does not respond or has different configuration is queried again and
- * is only reported if that persists, so a restart of serf-handler is not reported as a problem.
+ * #requestStatus} is called. The {@link StatusSchedule} decides when it queries, and queries for
+ * monitoring programs are background work within the {@link GossipBudget}. A node that does not
+ * respond or has different configuration is queried again and is only reported if that persists, so
+ * a restart of serf-handler is not reported as a problem.
  */
 public final class ClusterMonitor
     implements SnapshotListener, RecordExchange.Releases, AutoCloseable {
@@ -71,22 +69,25 @@ public final class ClusterMonitor
   /** The number of queries that a round usually needs if nodes are silent or report problems. */
   private static final int QUERIES_WITH_PROBLEMS = 4;
 
-  private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
-
-  /** The average cluster-wide interval between queries on behalf of monitoring programs. */
-  private static final long SHARE_NANOS = Duration.ofSeconds(1).toNanos();
-
-  /** How long a person is assumed to keep watching a page after its last request. */
-  private static final long WATCH_NANOS = Duration.ofMinutes(1).toNanos();
-
-  /** Minimum time for which responses stay valid. */
-  private static final long VALID_NANOS = Duration.ofMinutes(2).toNanos();
-
-  /** How long a query takes to produce results if a node is silent. */
-  private static final long ANSWERS_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** How long responses stay valid as a source of rolling update progress. */
   private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
+
+  /**
+   * The responses of the other nodes, and the snapshot to which their silences apply.
+   *
+   * @param found the result of {@link ClusterStatus#found}
+   * @param askedAt when the query that produced {@code status} was sent
+   */
+  private record Published(
+      Snapshot snapshot,
+      ClusterStatus status,
+      ConsumerReports uses,
+      Map<String, Long> found,
+      long askedAt,
+      long validUntil,
+      boolean isAsking) {}
 
   private final Scheduler scheduler;
   private final Supplier<SerfClient> agent;
@@ -98,7 +99,8 @@ public final class ClusterMonitor
   private final ReachabilityMonitor reach;
   private final SuspectChanges suspects;
   private final GossipBudget budget;
-  private final WorkerThread worker;
+  private final Loop loop;
+  private final Loop queries;
 
   private final Tracked<List<Problem>> clusterProblems = new Tracked<>(List.of());
   private final Tracked<Map<String, Long>> foundElsewhere = new Tracked<>(Map.of());
@@ -106,83 +108,42 @@ public final class ClusterMonitor
   /** Fires when the snapshot or the valid responses change. */
   private final Trigger newStatus = new Trigger();
 
+  private volatile Published published;
+  private volatile Snapshot latest = Snapshot.of(View.EMPTY);
   private volatile @Nullable ConfigFreshness keys;
   private volatile boolean failsOpen = true;
 
   /** Whether the last poll that failed did so because the Serf agent was not running. */
   private volatile boolean wasDisconnected;
 
-  @GuardedBy("this")
-  private Snapshot snapshot = Snapshot.of(View.EMPTY);
+  // Confined to the loop.
+  private final StatusSchedule schedule;
+  private Snapshot snapshot = latest;
 
   /** Whether nodes with earlier releases have yet to learn that serf-handler runs here. */
-  @GuardedBy("this")
   private boolean isNew;
 
-  /** The {@code nanoTime} of the next query; null if none is scheduled. */
-  @GuardedBy("this")
-  private @Nullable Long due;
-
-  /** When the last query of all nodes started. */
-  @GuardedBy("this")
-  private long askedAt;
-
-  /**
-   * When anyone last requested the status; null if never. {@code watchedAt} counts only requests by
-   * a person.
-   */
-  @GuardedBy("this")
-  private @Nullable Long requestedAt;
-
-  @GuardedBy("this")
-  private @Nullable Long watchedAt;
-
-  @GuardedBy("this")
   private ClusterStatus status = ClusterStatus.NONE;
-
-  @GuardedBy("this")
   private ConsumerReports uses = ConsumerReports.NONE;
-
-  /** The cached result of {@link ClusterStatus#found} for {@code status}. */
-  @GuardedBy("this")
   private Map<String, Long> found = Map.of();
-
-  /**
-   * When a monitoring program last requested the status; null if never. {@code scrapeInterval} is
-   * the time between its last two requests.
-   */
-  @GuardedBy("this")
-  private @Nullable Long scrapedAt;
-
-  @GuardedBy("this")
-  private long scrapeInterval;
-
-  /**
-   * The randomized minimum interval between the last query and the next one for monitoring
-   * programs; negative if not yet chosen.
-   */
-  @GuardedBy("this")
-  private long share = -1;
 
   /**
    * The nodes whose silence in the last query is outdated: since it began, they have sent a message
    * themselves, or their member status, tags or services have changed, as during a reboot.
    */
-  @GuardedBy("this")
   private final Set<String> changed = new HashSet<>();
 
-  /** Whether a query of all nodes is in progress. */
-  @GuardedBy("this")
+  /** Whether a round of queries is in progress, or is asking the budget. */
   private boolean isAsking;
 
   /** When the query that produced {@link #status} was sent. */
-  @GuardedBy("this")
   private long statusAt;
 
+  // Confined to the thread that evaluates the problems.
   private final ProblemAssembly assembly;
 
   /**
-   * Creates a monitor and registers its problem sources. The thread is not started yet.
+   * Creates a monitor and registers its problem sources. Its loops start with the first snapshot.
    *
    * @param agent supplies a new connection to the Serf agent
    * @param problems the problems that this node reports to others
@@ -196,7 +157,8 @@ public final class ClusterMonitor
       String version,
       System.Logger log) {
     this.scheduler = scheduler;
-    this.worker = scheduler.worker(Activity.CLUSTER_STATUS);
+    this.loop = scheduler.loop(Activity.CLUSTER_STATUS, log);
+    this.queries = scheduler.loop(Activity.STATUS_QUERIES, log);
     this.agent = agent;
     this.problems = problems;
     this.version = version;
@@ -205,13 +167,13 @@ public final class ClusterMonitor
     this.reach = new ReachabilityMonitor(scheduler, log);
     this.suspects = new SuspectChanges(scheduler.clock());
     this.budget = budget;
-    this.askedAt = scheduler.nanoTime() - PAUSE_NANOS;
-    this.statusAt = askedAt;
-    this.memory = new NodeMemory(scheduler.clock(), scheduler::nanoTime, worker::signal);
+    this.schedule = new StatusSchedule(scheduler.nanoTime());
+    this.statusAt = schedule.askedAt;
+    this.published = new Published(snapshot, status, uses, found, statusAt, statusAt, false);
+    this.memory = new NodeMemory(scheduler.clock(), scheduler::nanoTime, loop::signal);
     this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, scheduler::nanoTime);
     problems.others("cluster", clusterProblems::get);
     problems.foundElsewhere(foundElsewhere::get);
-    DiskAccess.forbidUnder(this);
   }
 
   /**
@@ -248,34 +210,33 @@ public final class ClusterMonitor
   /**
    * Returns this node's consumer reports and, while a person is watching, those of the other nodes.
    */
-  public synchronized List<ConsumerReport> uses() {
-    return presentUses().all();
+  public List<ConsumerReport> uses() {
+    return presentUses(published).all();
   }
 
   /**
    * Returns the rolling updates in progress: those that this node takes part in, and those of other
    * products that their nodes have recently reported.
    */
-  public synchronized List<RolloutProgress> rollouts(List<RolloutProgress> own) {
+  public List<RolloutProgress> rollouts(List<RolloutProgress> own) {
     newStatus.track();
-    if (status.rollouts().isEmpty()
-        || Reactions.isDue(statusAt + ROLLOUT_NANOS - scheduler.nanoTime())) {
+    Published last = published;
+    if (last.status.rollouts().isEmpty()
+        || Reactions.isDue(last.askedAt + ROLLOUT_NANOS - scheduler.nanoTime())) {
       return own;
     }
-    Set<String> products = new HashSet<>(snapshot.subscription().products());
+    Set<String> products = new HashSet<>(last.snapshot.subscription().products());
     own.forEach(one -> products.add(one.key().product()));
     List<RolloutProgress> all = new ArrayList<>(own);
-    status.rollouts().stream()
+    last.status.rollouts().stream()
         .filter(one -> !products.contains(one.key().product()))
         .forEach(all::add);
     return all;
   }
 
-  @GuardedBy("this")
-  private ConsumerReports presentUses() {
-    newStatus.track();
-    return (isValid() ? uses : ConsumerReports.NONE)
-        .with(snapshot.self(), reach.uses(), snapshot.catalog());
+  private ConsumerReports presentUses(Published last) {
+    return (isValid(last) ? last.uses : ConsumerReports.NONE)
+        .with(last.snapshot.self(), reach.uses(), last.snapshot.catalog());
   }
 
   /**
@@ -310,56 +271,34 @@ public final class ClusterMonitor
   @Override
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public void read(Snapshot next) {
-    synchronized (this) {
-      forgetSilenceOfChangedNodes(next.catalog());
-      Snapshot before = snapshot;
-      snapshot = next;
-      if (!isNew
-          && (!memory.peek().self().equals(next.self())
-              || next.node(next.self()).filter(StateTag::isRemoved).isPresent())) {
-        isNew = true;
-        worker.signal();
-      }
-      memory.read(before, next);
-      if (next != before) {
-        newStatus.fire();
-      }
-      worker.start(this::ask, log);
+    Snapshot before = latest;
+    latest = next;
+    if (!memory.peek().self().equals(next.self())
+        || next.node(next.self()).filter(StateTag::isRemoved).isPresent()) {
+      loop.post(() -> isNew = true);
     }
+    memory.read(before, next);
+    if (next != before) {
+      loop.post(() -> adopt(next));
+    }
+    queries.start(() -> WorkerThread.NEVER);
+    loop.start(this::step);
     reach.read(next);
   }
 
-  @GuardedBy("this")
-  private void scheduleIntroduction() {
-    if (due == null && !isAsking && needsIntroduction()) {
-      due = askedAt + PAUSE_NANOS;
-    }
-  }
-
-  @GuardedBy("this")
-  private boolean needsIntroduction() {
-    KnownNodes known = memory.peek();
-    return isNew && (known.hasAlive(Release.EARLIER) || known.hasAlive(Release.WITHOUT_RECORDS));
-  }
-
-  @GuardedBy("this")
-  private void forgetSilenceOfChangedNodes(Catalog next) {
+  private void adopt(Snapshot next) {
     for (String name : isAsking ? memory.peek().nodes().keySet() : status.silent()) {
-      if (!snapshot.catalog().node(name).equals(next.node(name))) {
+      if (!snapshot.catalog().node(name).equals(next.catalog().node(name))) {
         forgetSilence(name);
       }
     }
+    snapshot = next;
+    schedule.members = next.catalog().nodes().size();
   }
 
-  @GuardedBy("this")
-  @SuppressWarnings("ReferenceEquality") // An unchanged status is the same object.
   private void forgetSilence(String node) {
-    ClusterStatus before = status;
     status = status.withoutSilenceOf(node);
     changed.add(node);
-    if (status != before) {
-      newStatus.fire();
-    }
   }
 
   @Override
@@ -368,15 +307,17 @@ public final class ClusterMonitor
   }
 
   @Override
-  public synchronized void heard(String node, boolean isCurrent) {
+  public void heard(String node, boolean isCurrent) {
     heardFrom(node);
     memory.heard(node, isCurrent ? Release.CURRENT : Release.EARLIER);
   }
 
-  @GuardedBy("this")
   private void heardFrom(String node) {
-    if (memory.peek().nodes().containsKey(node)) {
-      forgetSilence(node);
+    Published last = published;
+    if (last.isAsking
+        ? memory.peek().nodes().containsKey(node)
+        : last.status.silent().contains(node)) {
+      boolean unused = loop.tryPost(() -> forgetSilence(node)); // Any member can send many.
     }
   }
 
@@ -387,157 +328,148 @@ public final class ClusterMonitor
    * @param isUrgent whether the request is from a person rather than from a polling program
    */
   public void requestStatus(boolean isUrgent) {
-    List<String> down;
-    synchronized (this) {
-      long now = scheduler.nanoTime();
-      boolean wasValid = remainingValidity() > 0;
-      requestedAt = now;
-      if (!wasValid) {
-        newStatus.fire();
-      }
-      watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
-      long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
-      scheduleIntroduction(); // A monitoring program must not delay it.
-      if (worker.isStarted() && (due == null || isUrgent || wait < due - now)) {
-        due = now + wait;
-      }
-      worker.signal();
-      down = KnownNodes.alive(snapshot.catalog(), node -> !node.down().isEmpty());
+    if (loop.isStarted()) {
+      // A flood of requests needs no further query.
+      boolean unused =
+          loop.tryPost(() -> {
+            scheduleIntroduction(); // A monitoring program must not delay it.
+            schedule.requested(isUrgent, scheduler.nanoTime());
+          });
     }
-    reasons.request(down, isUrgent);
+    reasons.request(KnownNodes.alive(latest.catalog(), node -> !node.down().isEmpty()), isUrgent);
   }
 
-  /**
-   * Returns the delay before querying on behalf of a monitoring program that is polling now. The
-   * program receives the results with its next poll, so if it polls regularly, the query is sent
-   * shortly before that.
-   */
-  synchronized long waitForProgram(long now) {
-    long interval = scrapedAt == null || now - scrapedAt > VALID_NANOS ? 0 : now - scrapedAt;
-    long untilNextLook = Math.min(interval, scrapeInterval);
-    scrapedAt = now;
-    scrapeInterval = interval;
-    if (share < 0) {
-      share = ThreadLocalRandom.current().nextLong(2 * SHARE_NANOS * members() + 1);
+  private void scheduleIntroduction() {
+    if (!isAsking && needsIntroduction()) {
+      schedule.askSoon();
     }
-    long earliest = askedAt + Math.max(PAUSE_NANOS, share) - now;
-    return Math.max(0, Math.max(earliest, untilNextLook - ANSWERS_NANOS));
   }
 
-  @GuardedBy("this")
-  private int members() {
-    return snapshot.catalog().nodes().size();
+  private boolean needsIntroduction() {
+    KnownNodes known = memory.peek();
+    return isNew && (known.hasAlive(Release.EARLIER) || known.hasAlive(Release.WITHOUT_RECORDS));
   }
 
-  /** Sends the status query if it is due, and returns the nanoseconds until the next call. */
-  private long ask() throws InterruptedException {
-    Priority priority;
-    int queries;
-    synchronized (this) {
-      long now = scheduler.nanoTime();
-      scheduleIntroduction();
-      if (due == null || due - now > 0) {
-        return due == null ? WorkerThread.NEVER : due - now;
-      }
-      priority = isRecent(watchedAt) ? Priority.PROMPT : Priority.BACKGROUND;
-      queries = status.incomplete().isEmpty() && !wantsUses() ? 1 : QUERIES_WITH_PROBLEMS;
-      queries +=
-          Math.min(
-              StatusQuery.MAX_SUSPECT_QUERIES, status.suspectQueries(snapshot.catalog()).size());
-    }
-    long wait = budget.tryAcquire(priority, queries);
-    if (wait > 0) {
-      return wait;
-    }
-    Snapshot seen;
-    KnownNodes nodes;
-    boolean isIntroduction;
-    synchronized (this) {
-      long now = scheduler.nanoTime();
-      isIntroduction = needsIntroduction();
-      due = null;
-      seen = snapshot;
-      nodes = memory.peek();
-      askedAt = now;
-      share = -1;
-      changed.clear();
+  /** Starts a round if one is due, and returns the nanoseconds until the next call. */
+  private long step() {
+    long now = scheduler.nanoTime();
+    scheduleIntroduction();
+    if (!isAsking && schedule.remaining(now) <= 0) {
       isAsking = true;
+      boolean isWatched = schedule.isWatched(now);
+      int cost = cost(isWatched);
+      queries.post(() -> acquire(isWatched ? Priority.PROMPT : Priority.BACKGROUND, cost));
     }
-    try (SerfClient client = agent.get()) {
-      StatusQuery query = new StatusQuery(SerfReader.of(client), seen, nodes, Set.of());
-      long time = scheduler.clock().millis();
-      accept(worker.interruptibly(() -> query.askAsDaemon(isIntroduction, time)));
-      synchronized (this) {
-        isNew &= !isIntroduction;
-      }
-      accept(
-          wantsUses()
-              ? worker.interruptibly(
-                  () -> query.consumerReports(QueryEnd.TIMEOUT, Optional.empty()))
-              : ConsumerReports.NONE);
+    publish(now);
+    return isAsking ? WorkerThread.NEVER : schedule.remaining(now);
+  }
 
+  /** Asks the budget, which may have to wait for the Serf agent. */
+  private void acquire(Priority priority, int cost) {
+    Loop.Message next = () -> postpone(RETRY_NANOS);
+    try {
+      long wait = budget.tryAcquire(priority, cost);
+      next = wait > 0 ? () -> postpone(wait) : this::beginRound;
+    } finally {
+      loop.post(next);
+    }
+  }
+
+  private void postpone(long nanos) {
+    isAsking = false;
+    schedule.postponeTo(scheduler.nanoTime() + nanos);
+  }
+
+  private void beginRound() {
+    long now = scheduler.nanoTime();
+    schedule.began(now);
+    changed.clear();
+    Snapshot seen = snapshot;
+    boolean isIntroduction = needsIntroduction();
+    boolean isWatched = schedule.isWatched(now);
+    queries.post(() -> ask(seen, isIntroduction, isWatched));
+  }
+
+  /** Returns the number of queries that the next round probably needs. */
+  private int cost(boolean isWatched) {
+    boolean isSimple = status.incomplete().isEmpty() && !wantsUses(status, snapshot, isWatched);
+    int suspects = status.suspectQueries(snapshot.catalog()).size();
+    return (isSimple ? 1 : QUERIES_WITH_PROBLEMS)
+        + Math.min(StatusQuery.MAX_SUSPECT_QUERIES, suspects);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same objects.
+  private void publish(long now) {
+    Published last = published;
+    long validity = schedule.validity(statusAt, now);
+    published = new Published(snapshot, status, uses, found, statusAt, now + validity, isAsking);
+    if (snapshot != last.snapshot
+        || status != last.status
+        || uses != last.uses
+        || (validity > 0 && last.validUntil - now <= 0)) {
+      newStatus.fire();
+    }
+  }
+
+  /** Waits for the other nodes, and posts their responses to the loop. */
+  private void ask(Snapshot seen, boolean isIntroduction, boolean isWatched)
+      throws InterruptedException {
+    try (SerfClient client = agent.get()) {
+      StatusQuery query = new StatusQuery(SerfReader.of(client), seen, memory.peek(), Set.of());
+      long time = scheduler.clock().millis();
+      ClusterStatus responses =
+          queries.interruptibly(() -> query.askAsDaemon(isIntroduction, time));
+      loop.post(() -> accept(responses, isIntroduction));
+      ConsumerReports reports =
+          wantsUses(responses, seen, isWatched)
+              ? queries.interruptibly(
+                  () -> query.consumerReports(QueryEnd.TIMEOUT, Optional.empty()))
+              : ConsumerReports.NONE;
+      loop.post(() -> uses = reports);
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot query the status of the other nodes: " + e.getMessage());
+    } finally {
+      loop.post(this::endRound);
     }
-    synchronized (this) {
-      isAsking = false;
-      if (due == null && isRecent(watchedAt)) {
-        due = askedAt + PAUSE_NANOS;
-      } else if (due == null && isRecent(requestedAt) && !status.problems(snapshot).isEmpty()) {
-        // Keep querying until the problem is resolved.
-        due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members());
-      }
-    }
-    return 0;
-  }
-
-  @GuardedBy("this")
-  private boolean isRecent(@Nullable Long requestStatus) {
-    return requestStatus != null && scheduler.nanoTime() - requestStatus < WATCH_NANOS;
   }
 
   /**
    * Returns whether consumer reports are needed: a person is watching, or a consumer cannot reach a
    * service.
    */
-  private synchronized boolean wantsUses() {
-    return isRecent(watchedAt)
+  private boolean wantsUses(ClusterStatus responses, Snapshot seen, boolean isWatched) {
+    return isWatched
         || !reach.problems().isEmpty()
-        || status.problems(snapshot).stream().anyMatch(problem -> problem.kind() == Kind.REACH);
+        || responses.problems(seen).stream().anyMatch(problem -> problem.kind() == Kind.REACH);
   }
 
-  private synchronized void accept(ConsumerReports answers) {
-    uses = answers;
-    newStatus.fire();
-  }
-
-  private synchronized void accept(ClusterStatus answers) {
-    memory.update(answers::update);
-
-    status = answers;
-    found = answers.found();
+  private void accept(ClusterStatus responses, boolean wasIntroduction) {
+    memory.update(responses::update);
+    isNew &= !wasIntroduction;
+    status = responses;
+    found = responses.found();
     changed.forEach(node -> status = status.withoutSilenceOf(node));
-    statusAt = askedAt;
-    newStatus.fire();
+    statusAt = schedule.askedAt;
+  }
+
+  private void endRound() {
+    isAsking = false;
+    schedule.ended(!status.problems(snapshot).isEmpty(), scheduler.nanoTime());
   }
 
   /** Returns the response to {@link SerfOnlyNodes#QUERY}; empty for no response. */
-  public synchronized byte[] handlerNodes() {
-    return SerfOnlyNodes.answer(snapshot.catalog(), memory.peek(), scheduler.clock().millis());
+  public byte[] handlerNodes() {
+    return SerfOnlyNodes.answer(latest.catalog(), memory.peek(), scheduler.clock().millis());
   }
 
   /** Returns the response to another node's {@link NodeStatus#QUERY}. */
   public byte[] answer(String asker) {
-    Snapshot seen;
-    KnownNodes nodes;
-    synchronized (this) {
-      if (!asker.isEmpty()) {
-        heardFrom(asker);
-        memory.introduced(asker);
-      }
-      seen = snapshot;
-      nodes = memory.peek();
+    if (!asker.isEmpty()) {
+      heardFrom(asker);
+      memory.introduced(asker);
     }
+    Snapshot seen = latest;
+    KnownNodes nodes = memory.peek();
     ConfigFreshness own = keys;
     Set<String> products = seen.subscription().products();
     List<Problem> reported = new ArrayList<>(problems.lastOwn());
@@ -566,48 +498,41 @@ public final class ClusterMonitor
         .payload();
   }
 
-  /**
-   * Derives the cluster's problems for the {@link ProblemList}. As a task of {@link Reactions}, it
-   * tracks all its inputs and deadlines, so a lasting problem causes no work.
-   */
+  /** Derives the cluster's problems for the {@link ProblemList}, as a task of {@link Reactions}. */
   public void evaluate() {
-    Snapshot seen;
-    KnownNodes nodes;
-    ClusterStatus responses;
-    ConsumerReports reports;
-    synchronized (this) {
-      newStatus.track();
-      seen = snapshot;
-      nodes = known();
-      reports = presentUses();
-      responses = isValid() ? status : ClusterStatus.NONE;
-      foundElsewhere.set(isValid() ? found : Map.of());
-    }
-    // The thread that builds the snapshots must not wait for this work.
-    DownReasons why = reasons.reasons(seen.catalog());
+    Published last = published;
+    boolean isValid = isValid(last);
+    foundElsewhere.set(isValid ? last.found : Map.of());
     clusterProblems.set(
         assembly.assemble(
-            seen, nodes, why, responses, reports, List.of(), scheduler.clock().millis()));
+            last.snapshot,
+            known(),
+            reasons.reasons(last.snapshot.catalog()),
+            isValid ? last.status : ClusterStatus.NONE,
+            presentUses(last),
+            List.of(),
+            scheduler.clock().millis()));
   }
 
-  /** Returns whether the last responses are still valid. */
-  @GuardedBy("this")
-  private boolean isValid() {
-    return !Reactions.isDue(remainingValidity());
+  /** Returns the inputs of {@link #evaluate}. */
+  public Input changes() {
+    return Input.anyOf(newStatus, memory.changes(), reach.useChanges(), reasons.changes());
   }
 
-  @GuardedBy("this")
-  private long remainingValidity() {
-    long now = scheduler.nanoTime();
-    long valid = VALID_NANOS + 4 * SHARE_NANOS * members();
-    return requestedAt == null ? 0 : valid - Math.max(now - requestedAt, now - statusAt);
+  /** Returns the results of {@link #evaluate}. */
+  public Input problemChanges() {
+    return Input.anyOf(clusterProblems, foundElsewhere);
+  }
+
+  private boolean isValid(Published last) {
+    return !Reactions.isDue(last.validUntil - scheduler.nanoTime());
   }
 
   /** Stops the threads and saves the known nodes. */
   @Override
   public void close() {
-    worker.close();
-
+    loop.close();
+    queries.close();
     reasons.close();
     reach.close();
     memory.write();

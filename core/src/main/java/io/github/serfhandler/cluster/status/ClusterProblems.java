@@ -361,44 +361,43 @@ public final class ClusterProblems {
     List<String> restarting = new ArrayList<>();
     Set<String> restartingNodes = new TreeSet<>();
     services()
-        .forEach(
-            (name, service) -> {
-              RotationCount count = inUse.getOrDefault(name, new RotationCount(0, 0));
-              if (service.mayBeRestarting()) {
-                restarting.add(name);
-                restartingNodes.addAll(service.restarting);
-              } else if (service.inService == 0 && service.reasons.isEmpty()) {
-                lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
-              } else if (service.inService == 0) {
-                (service.isInUse() ? drained : out).add(out(name, service, count));
-                if (service.isDrained()) {
-                  undrainable.add(name);
-                }
-              } else if (!service.broken.isEmpty()) {
-                String suffix = count.used() < count.all() ? "; " + count : "";
-                broken.add(
-                    Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, name + " is " + UNHEALTHY)
-                        .because(service.reason(service.broken) + suffix)
-                        .fix("for details, run: serf-handler why " + name)
-                        .naming(name)
-                        .on(service.broken));
-              }
-              if (service.inService > 0 && !service.starting.isEmpty()) {
-                starting.add(
-                    Problem.note(ProblemCode.INSTANCE_RESTARTING, name + " is starting")
-                        .because(service.reason(service.starting))
-                        .fix(
-                            "wait; it is reported as unhealthy unless its checks pass within 2 minutes")
-                        .naming(name)
-                        .on(service.starting));
-              }
-              if (service.active.size() > 1) {
-                problems.add(multipleActive(name, service.active));
-              }
-              if (service.inService > 0 && !service.failed.isEmpty()) {
-                reduced.add(name + " has " + count);
-              }
-            });
+        .forEach((name, service) -> {
+          RotationCount count = inUse.getOrDefault(name, new RotationCount(0, 0));
+          if (service.mayBeRestarting()) {
+            restarting.add(name);
+            restartingNodes.addAll(service.restarting);
+          } else if (service.inService == 0 && service.reasons.isEmpty()) {
+            lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
+          } else if (service.inService == 0) {
+            (service.isInUse() ? drained : out).add(out(name, service, count));
+            if (service.isDrained()) {
+              undrainable.add(name);
+            }
+          } else if (!service.broken.isEmpty()) {
+            String suffix = count.used() < count.all() ? "; " + count : "";
+            broken.add(
+                Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, name + " is " + UNHEALTHY)
+                    .because(service.reason(service.broken) + suffix)
+                    .fix("for details, run: serf-handler why " + name)
+                    .naming(name)
+                    .on(service.broken));
+          }
+          if (service.inService > 0 && !service.starting.isEmpty()) {
+            starting.add(
+                Problem.note(ProblemCode.INSTANCE_RESTARTING, name + " is starting")
+                    .because(service.reason(service.starting))
+                    .fix(
+                        "wait; it is reported as unhealthy unless its checks pass within 2 minutes")
+                    .naming(name)
+                    .on(service.starting));
+          }
+          if (service.active.size() > 1) {
+            problems.add(multipleActive(name, service.active));
+          }
+          if (service.inService > 0 && !service.failed.isEmpty()) {
+            reduced.add(name + " has " + count);
+          }
+        });
     if (!restarting.isEmpty()) {
       problems.add(
           Problem.note(
@@ -417,12 +416,11 @@ public final class ClusterProblems {
         starting,
         names -> Problem.note(ProblemCode.INSTANCE_RESTARTING, Names.of(names) + " are starting"));
     Set<String> others = new TreeSet<>(failed);
-    lost.forEach(
-        (nodes, names) -> {
-          others.removeAll(nodes);
-          problems.add(
-              withoutNodes(names, nodes).naming(names.size() == 1 ? names.get(0) : "").on(nodes));
-        });
+    lost.forEach((nodes, names) -> {
+      others.removeAll(nodes);
+      problems.add(
+          withoutNodes(names, nodes).naming(names.size() == 1 ? names.get(0) : "").on(nodes));
+    });
     Set<String> ephemeral = new TreeSet<>(others);
     ephemeral.removeIf(name -> snapshot.node(name).filter(Node::isEphemeral).isEmpty());
     if (isMajority(ephemeral)) {
@@ -650,14 +648,13 @@ public final class ClusterProblems {
     for (TagProblem problem : snapshot.catalog().problems()) {
       nodes.computeIfAbsent(problem.finding(), text -> new TreeSet<>()).add(problem.node());
     }
-    nodes.forEach(
-        (finding, names) ->
-            problems.add(
-                Problem.warning(ProblemCode.TAG_INVALID, "a Serf tag is invalid")
-                    .because(finding)
-                    .fix(
-                        "correct the tag in the Serf agent's configuration on that node, then run:"
-                            + " systemctl kill --kill-who=main -s HUP serf")
-                    .on(names)));
+    nodes.forEach((finding, names) ->
+        problems.add(
+            Problem.warning(ProblemCode.TAG_INVALID, "a Serf tag is invalid")
+                .because(finding)
+                .fix(
+                    "correct the tag in the Serf agent's configuration on that node, then run:"
+                        + " systemctl kill --kill-who=main -s HUP serf")
+                .on(names)));
   }
 }

@@ -77,26 +77,24 @@ public record ClusterStatus(
         .filter(one -> one.code() != ProblemCode.ERROR_RATE_HIGH)
         .forEach(one -> failing.merge(one.about(), one.since(), Math::min));
     Map<SuspectQuery, List<String>> queries = new LinkedHashMap<>();
-    failing.forEach(
-        (service, since) -> {
-          SuspectQuery query = new SuspectQuery(service, since);
-          queries.put(
-              query,
-              nodes(status -> status.flags().contains(NodeStatus.Flag.HAS_CHANGES)).stream()
-                  .filter(name -> catalog.node(name).filter(query::concerns).isPresent())
-                  .limit(MAX_WITNESSES)
-                  .toList());
-        });
+    failing.forEach((service, since) -> {
+      SuspectQuery query = new SuspectQuery(service, since);
+      queries.put(
+          query,
+          nodes(status -> status.flags().contains(NodeStatus.Flag.HAS_CHANGES)).stream()
+              .filter(name -> catalog.node(name).filter(query::concerns).isPresent())
+              .limit(MAX_WITNESSES)
+              .toList());
+    });
     queries.values().removeIf(List::isEmpty);
     return queries;
   }
 
   /** Returns the load balancers that report failing requests to a service. */
   Set<String> balancers(String service) {
-    return nodes(
-        status ->
-            status.problems().stream()
-                .anyMatch(one -> one.code().isOfRequests() && one.about().equals(service)));
+    return nodes(status ->
+        status.problems().stream()
+            .anyMatch(one -> one.code().isOfRequests() && one.about().equals(service)));
   }
 
   /** Groups the nodes by the names in their responses. */
@@ -150,12 +148,11 @@ public record ClusterStatus(
   private Map<String, Set<String>> losses() {
     Map<String, Set<String>> found = nodesBy(status -> status.failed().names());
     Map<String, Set<String>> losses = new TreeMap<>();
-    found.forEach(
-        (name, nodes) -> {
-          if (nodes.size() == 1 && answers.size() > 2 && !failed.contains(name)) {
-            losses.computeIfAbsent(nodes.iterator().next(), of -> new TreeSet<>()).add(name);
-          }
-        });
+    found.forEach((name, nodes) -> {
+      if (nodes.size() == 1 && answers.size() > 2 && !failed.contains(name)) {
+        losses.computeIfAbsent(nodes.iterator().next(), of -> new TreeSet<>()).add(name);
+      }
+    });
     return losses;
   }
 
@@ -187,9 +184,8 @@ public record ClusterStatus(
    */
   private Set<String> different(String product) {
     Map<String, Keys> nodes = new TreeMap<>();
-    answers.forEach(
-        (node, status) ->
-            Optional.ofNullable(status.keys().get(product)).ifPresent(it -> nodes.put(node, it)));
+    answers.forEach((node, status) ->
+        Optional.ofNullable(status.keys().get(product)).ifPresent(it -> nodes.put(node, it)));
     long settled = 0;
     long newest = 0;
     boolean isQuiet = true;
@@ -248,15 +244,14 @@ public record ClusterStatus(
    */
   public Map<String, Boolean> isFailedForOthers(String self) {
     Map<String, Boolean> result = new HashMap<>();
-    answers.forEach(
-        (node, status) -> {
-          for (String name : node.equals(self) ? Set.<String>of() : failed) {
-            boolean isFailed = status.failed().names().contains(name);
-            if (isFailed || !status.failed().more()) {
-              result.merge(name, isFailed, Boolean::logicalAnd);
-            }
-          }
-        });
+    answers.forEach((node, status) -> {
+      for (String name : node.equals(self) ? Set.<String>of() : failed) {
+        boolean isFailed = status.failed().names().contains(name);
+        if (isFailed || !status.failed().more()) {
+          result.merge(name, isFailed, Boolean::logicalAnd);
+        }
+      }
+    });
     return result;
   }
 
@@ -275,41 +270,38 @@ public record ClusterStatus(
     List<Problem> problems = new ArrayList<>(additional);
     addSilent(snapshot, isRebooting, problems);
     different()
-        .forEach(
-            (product, nodes) -> {
-              nodes.removeIf(
-                  node -> reportsConfigProblem(node, product) || !isAlive(node, snapshot));
-              if (!nodes.isEmpty()) {
-                problems.add(
-                    Problem.warning(
-                            ProblemCode.CONFIG_DIVERGED,
-                            "configuration of " + product + " is not in sync")
-                        .because("its keys or versions differ from those on the other nodes")
-                        .fix("to compare the nodes, run: serf-handler config status " + product)
-                        .naming(product)
-                        .on(nodes));
-              }
-            });
+        .forEach((product, nodes) -> {
+          nodes.removeIf(node -> reportsConfigProblem(node, product) || !isAlive(node, snapshot));
+          if (!nodes.isEmpty()) {
+            problems.add(
+                Problem.warning(
+                        ProblemCode.CONFIG_DIVERGED,
+                        "configuration of " + product + " is not in sync")
+                    .because("its keys or versions differ from those on the other nodes")
+                    .fix("to compare the nodes, run: serf-handler config status " + product)
+                    .naming(product)
+                    .on(nodes));
+          }
+        });
     losses()
-        .forEach(
-            (node, names) -> {
-              names.removeIf(name -> !isAlive(name, snapshot) || isRebooting.test(name));
-              if (!names.isEmpty()) {
-                problems.add(
-                    Problem.warning(
-                            ProblemCode.NODE_LOST_MEMBERS,
-                            "the node cannot reach members that other nodes can reach")
-                        .because(
-                            answers.values().stream().anyMatch(one -> one.failed().more())
-                                ? "this node reports as failed: "
-                                    + Names.of(names)
-                                    + "; the lists of failed nodes are truncated, so there may be others"
-                                : "only this node reports as failed: " + Names.of(names))
-                        .fix("check the network and the CPU load of that node")
-                        .naming(node)
-                        .on(List.of(node)));
-              }
-            });
+        .forEach((node, names) -> {
+          names.removeIf(name -> !isAlive(name, snapshot) || isRebooting.test(name));
+          if (!names.isEmpty()) {
+            problems.add(
+                Problem.warning(
+                        ProblemCode.NODE_LOST_MEMBERS,
+                        "the node cannot reach members that other nodes can reach")
+                    .because(
+                        answers.values().stream().anyMatch(one -> one.failed().more())
+                            ? "this node reports as failed: "
+                                + Names.of(names)
+                                + "; the lists of failed nodes are truncated, so there may be others"
+                            : "only this node reports as failed: " + Names.of(names))
+                    .fix("check the network and the CPU load of that node")
+                    .naming(node)
+                    .on(List.of(node)));
+          }
+        });
     problems.addAll(EphemeralCopies.problems(this, snapshot.catalog()));
     addForgotten(snapshot, isRebooting, problems);
     addFailOpenMismatch(snapshot, problems);
@@ -331,12 +323,11 @@ public record ClusterStatus(
                       + " its own encrypt_key")
               .on(nodesOfOtherCluster));
     }
-    answers.forEach(
-        (node, status) -> {
-          if (!node.equals(snapshot.self()) && isAlive(node, snapshot)) {
-            problems.addAll(status.problemsOn(node));
-          }
-        });
+    answers.forEach((node, status) -> {
+      if (!node.equals(snapshot.self()) && isAlive(node, snapshot)) {
+        problems.addAll(status.problemsOn(node));
+      }
+    });
     return problems;
   }
 
@@ -391,28 +382,26 @@ public record ClusterStatus(
       Snapshot snapshot, Predicate<String> isRebooting, List<Problem> problems) {
     Map<String, Set<String>> forgotten = new TreeMap<>(); // Grouped by the node that lists them.
     nodesBy(status -> status.failed().names())
-        .forEach(
-            (name, nodes) -> {
-              if (snapshot.catalog().node(name).isEmpty() && !isRebooting.test(name)) {
-                forgotten.computeIfAbsent(Collections.min(nodes), of -> new TreeSet<>()).add(name);
-              }
-            });
-    forgotten.forEach(
-        (node, names) ->
-            problems.add(
-                Problem.warning(ProblemCode.NODE_FAILED, ClusterProblems.FAILED)
-                    .because(
-                        "%s reports it as failed; the local Serf agent has restarted and no longer lists it"
-                                .formatted(node)
-                            + (requireNonNull(answers.get(node)).failed().more()
-                                ? "; " + node + " knows further failed nodes"
-                                : ""))
-                    .fix(
-                        names.stream().allMatch(name -> ports.get(name) == Port.OTHER_KEY)
-                            ? ClusterProblems.KEY_REMEDY
-                            : "start the Serf agent on the failed node; if it was removed permanently, run: serf-handler remove "
-                                + name(names))
-                    .on(names)));
+        .forEach((name, nodes) -> {
+          if (snapshot.catalog().node(name).isEmpty() && !isRebooting.test(name)) {
+            forgotten.computeIfAbsent(Collections.min(nodes), of -> new TreeSet<>()).add(name);
+          }
+        });
+    forgotten.forEach((node, names) ->
+        problems.add(
+            Problem.warning(ProblemCode.NODE_FAILED, ClusterProblems.FAILED)
+                .because(
+                    "%s reports it as failed; the local Serf agent has restarted and no longer lists it"
+                            .formatted(node)
+                        + (requireNonNull(answers.get(node)).failed().more()
+                            ? "; " + node + " knows further failed nodes"
+                            : ""))
+                .fix(
+                    names.stream().allMatch(name -> ports.get(name) == Port.OTHER_KEY)
+                        ? ClusterProblems.KEY_REMEDY
+                        : "start the Serf agent on the failed node; if it was removed permanently, run: serf-handler remove "
+                            + name(names))
+                .on(names)));
   }
 
   /**

@@ -5,6 +5,7 @@ import io.github.serfhandler.cluster.status.NodeStatus.Keys;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
@@ -43,7 +44,7 @@ public final class ConfigFreshness implements Replica.Listener {
   private record Change(String product, long time) {}
 
   private final Scheduler scheduler;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final long started;
   private final Executor reader;
 
@@ -67,7 +68,7 @@ public final class ConfigFreshness implements Replica.Listener {
    * Creates a summary of the given replica. The caller must register it as a listener of the
    * replica.
    */
-  public ConfigFreshness(Scheduler scheduler, Replica replica) {
+  public ConfigFreshness(Scheduler scheduler, LocalReplica replica) {
     this.scheduler = scheduler;
     this.reader = scheduler.executor(Activity.CONFIG_STATUS, /* maxTasks= */ 1);
     this.replica = replica;

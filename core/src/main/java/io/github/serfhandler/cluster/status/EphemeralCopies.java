@@ -41,12 +41,11 @@ public final class EphemeralCopies {
       if (response != null && node.isEphemeral() && node.status() == MemberStatus.ALIVE) {
         response
             .keys()
-            .forEach(
-                (product, keys) -> {
-                  if (!keys.isEmpty() && NameRules.isLegal(product)) {
-                    holders.computeIfAbsent(product, name -> new TreeSet<>()).add(node.name());
-                  }
-                });
+            .forEach((product, keys) -> {
+              if (!keys.isEmpty() && NameRules.isLegal(product)) {
+                holders.computeIfAbsent(product, name -> new TreeSet<>()).add(node.name());
+              }
+            });
       }
     }
     Set<String> uncertain = new TreeSet<>();
@@ -60,10 +59,9 @@ public final class EphemeralCopies {
       }
     }
     return holders.entrySet().stream()
-        .map(
-            one ->
-                (uncertain.contains(one.getKey()) ? note(one.getKey()) : problem(one.getKey()))
-                    .on(one.getValue()))
+        .map(one ->
+            (uncertain.contains(one.getKey()) ? note(one.getKey()) : problem(one.getKey()))
+                .on(one.getValue()))
         .toList();
   }
 

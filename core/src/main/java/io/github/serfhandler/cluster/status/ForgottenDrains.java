@@ -54,29 +54,26 @@ final class ForgottenDrains {
         } else if (mayBeDrained(one)) {
           NamedInstance.of(node.name(), one).forEach(id -> named.put(id.name(), id.reason()));
         }
-        named.forEach(
-            (name, reason) -> {
-              if (reason.code() == Code.DRAINED
-                  && (isOld(reason, now) || !reported.contains(name))) {
-                byReason.computeIfAbsent(reason, same -> new TreeSet<>()).add(name);
-              }
-            });
+        named.forEach((name, reason) -> {
+          if (reason.code() == Code.DRAINED && (isOld(reason, now) || !reported.contains(name))) {
+            byReason.computeIfAbsent(reason, same -> new TreeSet<>()).add(name);
+          }
+        });
       }
-      byReason.forEach(
-          (reason, names) ->
-              notes.add(
-                  Problem.note(
-                          isOld(reason, now)
-                              ? ProblemCode.DRAIN_FORGOTTEN
-                              : ProblemCode.INSTANCE_DRAINED,
-                          (isOld(reason, now) ? "drained for more than a day: " : "drained: ")
-                              + Names.of(names))
-                      .because(reason.text())
-                      .fix(
-                          "if the drain is no longer needed, run on that node: serf-handler undrain"
-                              + (names.size() == 1 && isPartlyUp ? " " + Names.of(names) : ""))
-                      .on(List.of(node.name()))
-                      .found(startMillis(reason))));
+      byReason.forEach((reason, names) ->
+          notes.add(
+              Problem.note(
+                      isOld(reason, now)
+                          ? ProblemCode.DRAIN_FORGOTTEN
+                          : ProblemCode.INSTANCE_DRAINED,
+                      (isOld(reason, now) ? "drained for more than a day: " : "drained: ")
+                          + Names.of(names))
+                  .because(reason.text())
+                  .fix(
+                      "if the drain is no longer needed, run on that node: serf-handler undrain"
+                          + (names.size() == 1 && isPartlyUp ? " " + Names.of(names) : ""))
+                  .on(List.of(node.name()))
+                  .found(startMillis(reason))));
     }
     return notes;
   }

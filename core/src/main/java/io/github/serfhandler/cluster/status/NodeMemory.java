@@ -1,20 +1,21 @@
 package io.github.serfhandler.cluster.status;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.MemberSurvey;
 import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -39,31 +40,28 @@ public final class NodeMemory implements MemberSurvey.Memory {
 
   private volatile boolean mayHaveRestarted = true;
 
-  /** Written under the lock, and read without it by threads that must not wait. */
-  private volatile KnownNodes known = KnownNodes.NONE;
+  /** Threads replace it themselves, because their next steps depend on the result. */
+  private final AtomicReference<KnownNodes> known = new AtomicReference<>(KnownNodes.NONE);
 
   /** The releases that members have shown since the last pass, before they were known. */
-  @GuardedBy("this")
-  private final Map<String, Release> early = new HashMap<>();
+  private final Map<String, Release> early = new ConcurrentHashMap<>();
 
-  /** Creates an empty memory; {@code onChange} runs under its lock, and must not block. */
+  /** Creates an empty memory; {@code onChange} must not block. */
   NodeMemory(Clock clock, LongSupplier nanoTime, Runnable onChange) {
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.onChange = onChange;
     this.nextWrite = nanoTime.getAsLong();
-    DiskAccess.forbidUnder(this);
   }
 
   /** Sets the state file, and adopts the nodes that an earlier process knew. */
   void attach(StateFile next) {
     file = next;
-    KnownNodes saved =
-        known.equals(KnownNodes.NONE) ? next.read(KnownNodes.NONE, KnownNodes::parse) : null;
-    synchronized (this) {
-      setKnown(saved == null ? known : saved);
-      written = known;
+    if (peek().equals(KnownNodes.NONE)) {
+      KnownNodes saved = next.read(KnownNodes.NONE, KnownNodes::parse);
+      update(last -> saved);
     }
+    written = peek();
   }
 
   /** Records that the Serf agent was unavailable, so that it may have forgotten members. */
@@ -73,43 +71,37 @@ public final class NodeMemory implements MemberSurvey.Memory {
 
   /** Updates the nodes from the next snapshot. */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
-  synchronized void read(Snapshot before, Snapshot next) {
+  void read(Snapshot before, Snapshot next) {
     // Missing nodes expire after a week, for which the periodic comparison is prompt enough.
     if (mayHaveRestarted
         || !KnownNodes.hasSameMembers(before, next)
-        || (next == before && !known.isComplete())) {
-      setKnown(known.next(next.self(), next.catalog(), mayHaveRestarted, clock.millis()));
+        || (next == before && !peek().isComplete())) {
+      update(last -> last.next(next.self(), next.catalog(), mayHaveRestarted, clock.millis()));
     }
-    setKnown(early.isEmpty() ? known : known.withReleases(early));
-    early.clear();
+    if (!early.isEmpty()) {
+      Map<String, Release> releases = Map.copyOf(early);
+      releases.forEach(early::remove);
+      update(last -> last.withReleases(releases));
+    }
     mayHaveRestarted = false;
   }
 
   /** Records the release that a member has shown. */
-  synchronized void heard(String node, Release release) {
-    if (known.nodes().containsKey(node)) {
-      setKnown(known.release(node) == release ? known : known.withReleases(Map.of(node, release)));
+  void heard(String node, Release release) {
+    if (peek().nodes().containsKey(node)) {
+      early.remove(node);
+      update(
+          last -> last.release(node) == release ? last : last.withReleases(Map.of(node, release)));
     } else if (early.size() < KnownNodes.MAX_NODES) {
       early.put(node, release);
     }
   }
 
   /** Records that a member has announced the start of its daemon, as earlier releases do. */
-  synchronized void introduced(String node) {
-    setKnown(known.withHandler(Set.of(node)));
-    Release last = known.release(node);
+  void introduced(String node) {
+    update(last -> last.withHandler(Set.of(node)));
+    Release last = peek().release(node);
     heard(node, last == Release.WITHOUT_RECORDS ? last : Release.UNCONFIRMED);
-  }
-
-  @GuardedBy("this")
-  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
-  private void setKnown(KnownNodes next) {
-    if (next != known) {
-      known = next;
-      withoutRecords.set(next.running(Release.WITHOUT_RECORDS));
-      newNodes.fire();
-      onChange.run();
-    }
   }
 
   /**
@@ -136,22 +128,38 @@ public final class NodeMemory implements MemberSurvey.Memory {
   @Override
   public KnownNodes known() {
     newNodes.track();
-    return known;
+    return peek();
+  }
+
+  public Input changes() {
+    return newNodes;
   }
 
   @Override
-  public synchronized void update(UnaryOperator<KnownNodes> change) {
-    setKnown(change.apply(known));
+  @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
+  public void update(UnaryOperator<KnownNodes> change) {
+    KnownNodes before = peek();
+    KnownNodes after = known.updateAndGet(change);
+    if (after == before) {
+      return;
+    }
+    // If another thread has been faster, its value must not be overwritten with an older one.
+    do {
+      after = peek();
+      withoutRecords.set(after.running(Release.WITHOUT_RECORDS));
+    } while (after != peek());
+    newNodes.fire();
+    onChange.run();
   }
 
   /** Forgets a node that has been removed from the cluster. */
-  public synchronized void forget(String node) {
-    setKnown(known.without(node));
+  public void forget(String node) {
+    update(last -> last.without(node));
   }
 
   /** Returns the known nodes without making them an input of the current task. */
   KnownNodes peek() {
-    return known;
+    return Objects.requireNonNull(known.get());
   }
 
   Set<String> withoutRecords() {

@@ -8,6 +8,8 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.MessageSize;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.FailedMembers;
@@ -24,6 +26,7 @@ import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -235,8 +238,9 @@ public record NodeStatus(
           AbsentNodes.renamed(catalog)); // A renamed machine does not know its own former name.
     }
     FailedMembers failed = new FailedMembers(names, listed.more() || known.hasForgottenFailures());
-    int count = MessageSize.fitting(rollouts, RolloutProgress::json, MAX_ROLLOUTS_BYTES).size();
-    List<RolloutProgress> first = rollouts.stream().limit(Math.max(1, count)).toList();
+    List<RolloutProgress> updates =
+        fitting(rollouts) < rollouts.size() ? bySet(rollouts) : rollouts;
+    List<RolloutProgress> first = updates.stream().limit(Math.max(1, fitting(updates))).toList();
     NodeStatus none =
         new NodeStatus(
                 version,
@@ -250,7 +254,7 @@ public record NodeStatus(
                 Map.of(),
                 Set.of())
             .withFlag(Flag.KEYS_OMITTED, fitting.size() < keys.size())
-            .withFlag(Flag.ROLLOUTS_OMITTED, first.size() < rollouts.size());
+            .withFlag(Flag.ROLLOUTS_OMITTED, first.size() < updates.size());
     for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
       NodeStatus all = none.with(problems, max);
       if (all.omittedProblems == 0) {
@@ -262,6 +266,31 @@ public record NodeStatus(
       status = none.with(problems, max);
     }
     return status;
+  }
+
+  private static int fitting(List<RolloutProgress> rollouts) {
+    return MessageSize.fitting(rollouts, RolloutProgress::json, MAX_ROLLOUTS_BYTES).size();
+  }
+
+  /** Replaces the reports about the keys of each set by one about its synthetic key. */
+  private static List<RolloutProgress> bySet(List<RolloutProgress> rollouts) {
+    Map<List<?>, RolloutProgress> sets = new LinkedHashMap<>();
+    for (RolloutProgress one : rollouts) {
+      Key all = new Key(one.key().product(), ConfigStore.CHANGE_SET);
+      sets.merge(
+          List.of(all, one.version(), one.from(), one.isReturn()),
+          one,
+          (first, next) ->
+              new RolloutProgress(
+                  all,
+                  one.version(),
+                  one.having(),
+                  one.nodes(),
+                  one.from(),
+                  one.isReturn(),
+                  one.own()));
+    }
+    return List.copyOf(sets.values());
   }
 
   /** Returns a copy with as many of the given problems as fit. */

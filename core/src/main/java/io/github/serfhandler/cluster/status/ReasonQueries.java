@@ -15,6 +15,7 @@ import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -149,24 +150,26 @@ public final class ReasonQueries implements AutoCloseable {
 
   /** Returns the known reasons for the services that are down in the given catalog. */
   public synchronized DownReasons reasons(Catalog latest) {
-    responses.track();
     catalog = latest;
     asked.entrySet().removeIf(node -> !node.getValue().down.equals(down(latest, node.getKey())));
     Map<String, Map<String, Reason>> reasons = new HashMap<>();
-    asked.forEach(
-        (name, node) -> {
-          if (node.reasons != null) {
-            // A second drain changes the reason in the service record, but not the tag.
-            Map<String, Reason> known = new TreeMap<>(node.reasons);
-            for (ServiceRegistration one : latest.node(name).map(Node::down).orElse(List.of())) {
-              if (one.decodedReason().isDrain()) {
-                known.put(DownReasons.key(one), one.decodedReason());
-              }
-            }
-            reasons.put(name, known);
+    asked.forEach((name, node) -> {
+      if (node.reasons != null) {
+        // A second drain changes the reason in the service record, but not the tag.
+        Map<String, Reason> known = new TreeMap<>(node.reasons);
+        for (ServiceRegistration one : latest.node(name).map(Node::down).orElse(List.of())) {
+          if (one.decodedReason().isDrain()) {
+            known.put(DownReasons.key(one), one.decodedReason());
           }
-        });
+        }
+        reasons.put(name, known);
+      }
+    });
     return new DownReasons(reasons);
+  }
+
+  public Input changes() {
+    return responses;
   }
 
   private static String down(Catalog catalog, String node) {
@@ -179,20 +182,27 @@ public final class ReasonQueries implements AutoCloseable {
    *
    * @param isUrgent whether a person rather than a program is waiting for the result
    */
-  public synchronized void request(Collection<String> nodes, boolean isUrgent) {
+  public void request(Collection<String> nodes, boolean isUrgent) {
+    if (schedule(nodes, isUrgent)) {
+      worker.start(this::ask, log);
+      worker.signal();
+    }
+  }
+
+  /** Returns whether the time of the next query has changed. */
+  private synchronized boolean schedule(Collection<String> nodes, boolean isUrgent) {
     boolean isFirst = waiting().isEmpty();
     for (String name : nodes) {
       Asked node = asked.computeIfAbsent(name, first -> new Asked(down(catalog, name)));
       node.isWaiting |= node.isDue(scheduler.nanoTime());
     }
     if (waiting().isEmpty() || !(isFirst || isUrgent)) {
-      return;
+      return false;
     }
     long maxDelay = isUrgent ? 0 : catalog.nodes().size() * NANOS_PER_NODE;
     due = scheduler.nanoTime() + ThreadLocalRandom.current().nextLong(maxDelay + 1);
     priority = isUrgent ? Priority.PROMPT : Priority.BACKGROUND;
-    worker.start(this::ask, log);
-    worker.signal();
+    return true;
   }
 
   @GuardedBy("this")

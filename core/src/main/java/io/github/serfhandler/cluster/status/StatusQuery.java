@@ -110,13 +110,12 @@ public final class StatusQuery {
    */
   private List<Problem> reportedByEvent(QueryEnd end) {
     List<String> outdated = new ArrayList<>();
-    eventAnswers.forEach(
-        (node, status) -> {
-          if (status.problems().stream()
-              .anyMatch(one -> one.code() == ProblemCode.FILE_OUTDATED && !one.isNote())) {
-            outdated.add(node);
-          }
-        });
+    eventAnswers.forEach((node, status) -> {
+      if (status.problems().stream()
+          .anyMatch(one -> one.code() == ProblemCode.FILE_OUTDATED && !one.isNote())) {
+        outdated.add(node);
+      }
+    });
     if (!outdated.isEmpty()) {
       try {
         Thread.sleep(MEMBER_EVENT_DELAY.toMillis());
@@ -134,11 +133,10 @@ public final class StatusQuery {
   public List<Problem> eventProblems() {
     List<Problem> problems = reportedByEvent(QueryEnd.ANSWERS);
     Set<String> silent = new TreeSet<>(mayRunEvent);
-    silent.removeIf(
-        name ->
-            name.equals(snapshot.self())
-                || answers.containsKey(name)
-                || eventAnswers.containsKey(name));
+    silent.removeIf(name ->
+        name.equals(snapshot.self())
+            || answers.containsKey(name)
+            || eventAnswers.containsKey(name));
     if (!silent.isEmpty()) {
       problems.add(
           ClusterStatus.incompleteNote(
@@ -216,14 +214,13 @@ public final class StatusQuery {
             nodes, status.consumers(), Queries.DEPENDENCIES.request(question).end(end));
     consumerReports
         .disputed()
-        .ifPresent(
-            query -> {
-              // The results appear in the nodes' next responses.
-              ClusterQuery.Answers unused =
-                  nodes.only(
-                      Queries.REACHABILITY.request(query).timeout(CONNECT_TIMEOUT).end(end),
-                      status.consumers());
-            });
+        .ifPresent(query -> {
+          // The results appear in the nodes' next responses.
+          ClusterQuery.Answers unused =
+              nodes.only(
+                  Queries.REACHABILITY.request(query).timeout(CONNECT_TIMEOUT).end(end),
+                  status.consumers());
+        });
     return consumerReports;
   }
 

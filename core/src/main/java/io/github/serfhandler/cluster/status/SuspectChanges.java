@@ -8,11 +8,12 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.discovery.SnapshotListener;
@@ -24,6 +25,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.util.Names;
@@ -44,6 +46,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Names the configuration change that preceded the failure of a service on this node. Thread-safe.
@@ -58,7 +61,7 @@ import java.util.function.Predicate;
  * load balancer sees failing requests, and it may not have the configuration, so the node that
  * collects the status passes them on in a {@link SuspectQuery}.
  */
-public final class SuspectChanges implements Replica.Listener, SnapshotListener {
+public final class SuspectChanges implements KeyChange.Listener, SnapshotListener {
   /** The name of the state file. */
   public static final String FILE = "recent-changes.json";
 
@@ -132,7 +135,14 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
 
   /** Follows the subscription and the local instances. Does not block. */
   @Override
-  public synchronized void read(Snapshot snapshot) {
+  public void read(Snapshot snapshot) {
+    if (observe(snapshot)) {
+      inputs.fire();
+    }
+  }
+
+  /** Returns whether the local instances or the subscription have changed. */
+  private synchronized boolean observe(Snapshot snapshot) {
     long now = clock.millis();
     boolean hasJoined = catalog.nodes().size() <= 1 && snapshot.catalog().nodes().size() > 1;
     catalog = snapshot.catalog();
@@ -140,7 +150,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     snapshot.subscription().products().forEach(product -> subscribed.putIfAbsent(product, now));
     Node self = snapshot.node(snapshot.self()).orElse(null);
     if (self == null || self.status() != MemberStatus.ALIVE) {
-      return;
+      return false;
     }
     Map<String, List<InstanceState>> states = new HashMap<>();
     for (ServiceRegistration one : self.services()) {
@@ -150,10 +160,9 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     }
     services.forEach((name, loss) -> loss.observe(states.getOrDefault(name, List.of()), now));
     List<?> next = List.of(states, snapshot.subscription().products());
-    if (!next.equals(observed)) {
-      observed = next;
-      inputs.fire();
-    }
+    boolean hasChanged = !next.equals(observed);
+    observed = next;
+    return hasChanged;
   }
 
   @GuardedBy("this")
@@ -180,6 +189,24 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     }
   }
 
+  /** Skips the keys for which there is no room, unless they may undo a recorded change. */
+  @Override
+  public void changedTogether(List<KeyChange> set) {
+    Set<Key> known = recordedKeys();
+    for (int i = 0; i < set.size(); i++) {
+      if (i < MAX_CHANGES || known.contains(set.get(i).key())) {
+        set.get(i).sendTo(this);
+      }
+    }
+    if (set.stream().anyMatch(one -> !one.isRenewal() && isUsed.test(one.key()))) {
+      distrustRemovals();
+    }
+  }
+
+  private synchronized Set<Key> recordedKeys() {
+    return changes.stream().map(RecentChange::key).collect(Collectors.toSet());
+  }
+
   private synchronized void distrustRemovals() {
     services.values().forEach(loss -> loss.distrustRemovals(clock.millis()));
   }
@@ -189,10 +216,16 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     add(key, version, /* isRenewal= */ true);
   }
 
-  private synchronized void add(Key key, Version version, boolean isRenewal) {
-    if (key.name().startsWith(SharedMetadata.KEY_PREFIX)
-        || !subscribed.containsKey(key.product())) {
-      return;
+  private void add(Key key, Version version, boolean isRenewal) {
+    if (!key.name().startsWith(SharedMetadata.KEY_PREFIX) && queue(key, version, isRenewal)) {
+      inputs.fire();
+    }
+  }
+
+  /** Returns whether this node receives the key's product. */
+  private synchronized boolean queue(Key key, Version version, boolean isRenewal) {
+    if (!subscribed.containsKey(key.product())) {
+      return false;
     }
     if (changes.stream()
         .noneMatch(one -> one.key().equals(key) && one.version() == version.number())) {
@@ -205,16 +238,19 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
     if (pending.size() < MAX_CHANGES || changes.stream().anyMatch(one -> one.key().equals(key))) {
       pending.add(new Notification(key, version, clock.millis(), isRenewal));
     }
-    inputs.fire();
+    return true;
   }
 
   /** Reads the history of the keys that have changed since the last call. For one thread only. */
-  public void update(ConfigStore store) {
+  public void update(LocalStore store) {
     inputs.track();
     for (Notification one : takePending()) {
       try {
-        boolean isStaged = store.state(one.key).staged().equals(Optional.of(one.version));
-        record(one, isStaged, store.history(one.key));
+        List<Entry> history = store.history(one.key);
+        boolean isStaged =
+            history.stream().noneMatch(entry -> entry.version().equals(one.version))
+                && store.state(one.key).staged().equals(Optional.of(one.version));
+        record(one, isStaged, history);
         recorded.fire();
       } catch (StoreException | RejectedException e) {
         forget(one.key); // The store reports its own faults.
@@ -243,9 +279,8 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
         changes.stream().filter(one -> one.key().equals(key) && one.version() == number).findAny();
     changes.removeIf(one -> one.key().equals(key) && one.type() == RecentChange.Type.STAGED);
     List<Long> kept = history.stream().map(one -> one.version().number()).toList();
-    changes.replaceAll(
-        one ->
-            one.key().equals(key) && !kept.contains(one.previous()) ? one.withoutPrevious() : one);
+    changes.replaceAll(one ->
+        one.key().equals(key) && !kept.contains(one.previous()) ? one.withoutPrevious() : one);
     Optional<Entry> entry =
         history.stream().filter(one -> one.version().equals(event.version)).findAny();
     List<Entry> older = history.stream().filter(one -> one.version().number() < number).toList();
@@ -283,7 +318,7 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
               known.map(RecentChange::time).orElse(event.time),
               previous,
               isRollback ? RecentChange.Type.ROLLBACK : ordinary,
-              entry.map(one -> one.authorship().by()).orElse("")));
+              entry.map(one -> ChangeSetId.author(one.authorship())).orElse("")));
     }
   }
 
@@ -343,8 +378,6 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
 
   /** Returns a note for each local service that has lost instances after a change. */
   public synchronized List<Problem> problems() {
-    inputs.track();
-    recorded.track();
     List<Problem> problems = new ArrayList<>();
     for (Map.Entry<String, InstanceLoss> service : services.entrySet()) {
       long since = service.getValue().since();
@@ -353,6 +386,10 @@ public final class SuspectChanges implements Replica.Listener, SnapshotListener 
       }
     }
     return problems;
+  }
+
+  public Input problemChanges() {
+    return Input.anyOf(inputs, recorded);
   }
 
   /** Responds to a query. Any instance may be the failing one, so all must have the product. */

@@ -333,11 +333,10 @@ final class ProductSync {
   /** Returns whether a requested digest proves that its sender has no newer version. */
   boolean hasAllOf(Digest direct) {
     return direct.items().stream()
-        .allMatch(
-            item ->
-                item.lines().isPresent()
-                    ? !mayBeAhead(item)
-                    : item.sum().equals(keys.sum(item.prefix())));
+        .allMatch(item ->
+            item.lines().isPresent()
+                ? !mayBeAhead(item)
+                : item.sum().equals(keys.sum(item.prefix())));
   }
 
   /** Returns whether another node's keys suggest that it has a version which this node lacks. */

@@ -2,9 +2,9 @@ package io.github.serfhandler.config.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.StoreException;
@@ -82,7 +82,7 @@ public record PlainPair(String name, byte[] value, long flags) {
    * Returns the name of the pair that a key stores, or stored before its deletion. Empty for other
    * keys, and if no version can be read.
    */
-  public static Optional<String> name(ConfigStore store, Key key) throws InterruptedException {
+  public static Optional<String> name(LocalStore store, Key key) throws InterruptedException {
     try {
       for (Entry entry : isKey(key) ? store.history(key) : List.<Entry>of()) {
         if (!entry.version().deleted()) {

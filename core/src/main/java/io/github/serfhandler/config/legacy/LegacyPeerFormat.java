@@ -2,10 +2,10 @@ package io.github.serfhandler.config.legacy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.sync.MessageCipher;
@@ -194,7 +194,7 @@ public final class LegacyPeerFormat {
   public static void reply(
       JsonValue request,
       SortedMap<String, KeyState> keys,
-      ConfigStore store,
+      LocalStore store,
       ByteArrayOutputStream out)
       throws InterruptedException {
     String product = request.required("product").asText();
@@ -271,7 +271,7 @@ public final class LegacyPeerFormat {
   }
 
   /** Returns the content of a version; empty if this node does not have it any more. */
-  private static byte[] content(ConfigStore store, String product, JsonValue wanted)
+  private static byte[] content(LocalStore store, String product, JsonValue wanted)
       throws InterruptedException {
     Key key = new Key(product, wanted.required("key").asText());
     Version version =

@@ -1,9 +1,9 @@
 package io.github.serfhandler.config.metadata;
 
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
@@ -38,7 +38,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   private final ConfigIndex index;
   private final System.Logger log;
   private final WorkerThread worker;
-  private final List<Consumer<PublishedMetadata>> listeners = new CopyOnWriteArrayList<>();
+  private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
 
   private final Set<Key> written = ConcurrentHashMap.newKeySet();
 
@@ -49,6 +49,24 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   private final Map<Key, SharedMetadata> shared = new HashMap<>();
   private final Map<Key, NodeMetadata> own = new HashMap<>();
   private final Set<Key> unread = new HashSet<>();
+
+  /** A listener and what it has received. Confined to the worker thread once it is in the list. */
+  private static final class Subscription {
+    private final Consumer<PublishedMetadata> listener;
+    private @Nullable PublishedMetadata received;
+
+    Subscription(Consumer<PublishedMetadata> listener) {
+      this.listener = listener;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Each change is a new object.
+    void offer(@Nullable PublishedMetadata next) {
+      if (next != null && next != received) {
+        received = next;
+        listener.accept(next);
+      }
+    }
+  }
 
   /**
    * Creates a watcher without starting its thread.
@@ -66,7 +84,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
    * Reads the current metadata directly from a store, for callers that cannot wait for a watcher's
    * first refresh.
    */
-  public static PublishedMetadata read(ConfigStore store) throws InterruptedException {
+  public static PublishedMetadata read(LocalStore store) throws InterruptedException {
     Map<Key, SharedMetadata> shared = new HashMap<>();
     Map<Key, NodeMetadata> own = new HashMap<>();
     for (String product : store.products()) {
@@ -92,17 +110,16 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
    * Adds a listener that receives all known metadata, now and after each change. Changes are
    * delivered on the watcher's thread. The listener must not block.
    */
-  public synchronized void addListener(Consumer<PublishedMetadata> listener) {
-    listeners.add(listener);
-    PublishedMetadata known = latest;
-    if (known != null) {
-      listener.accept(known);
-    }
+  public void addListener(Consumer<PublishedMetadata> listener) {
+    Subscription subscription = new Subscription(listener);
+    subscription.offer(latest);
+    subscriptions.add(subscription);
     worker.start(this::refresh, log);
+    worker.signal(); // The metadata may have changed before the subscription was in the list.
   }
 
   public void removeListener(Consumer<PublishedMetadata> listener) {
-    listeners.remove(listener);
+    subscriptions.removeIf(one -> one.listener.equals(listener));
   }
 
   @Override
@@ -137,14 +154,10 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
           "cannot read the tags of services; retrying: " + e.getMessage());
     }
     if (isChanged) {
-      publish(new PublishedMetadata(shared, own));
+      latest = new PublishedMetadata(shared, own);
     }
+    subscriptions.forEach(one -> one.offer(latest));
     return isComplete ? WorkerThread.NEVER : RETRY_NANOS;
-  }
-
-  private synchronized void publish(PublishedMetadata next) {
-    latest = next;
-    listeners.forEach(listener -> listener.accept(next));
   }
 
   /** Reads a changed key, and returns whether its metadata has changed. */

@@ -19,12 +19,11 @@ final class NodeChanges {
 
   void apply(List<Node> nodes) {
     IdentityHashMap<Node, Node> next = new IdentityHashMap<>(nodes.size());
-    nodes.replaceAll(
-        node -> {
-          Node result = known.get(node);
-          next.put(node, result == null ? change.apply(node) : result);
-          return next.get(node);
-        });
+    nodes.replaceAll(node -> {
+      Node result = known.get(node);
+      next.put(node, result == null ? change.apply(node) : result);
+      return next.get(node);
+    });
     known = next;
   }
 

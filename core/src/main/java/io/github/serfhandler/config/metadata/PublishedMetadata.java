@@ -34,16 +34,14 @@ public final class PublishedMetadata {
 
   /** Creates the metadata from the parsed contents of its keys. */
   public PublishedMetadata(Map<Key, SharedMetadata> shared, Map<Key, NodeMetadata> own) {
-    shared.forEach(
-        (key, content) ->
-            this.shared.put(
-                name(key.product(), key.name().substring(SharedMetadata.KEY_PREFIX.length())),
-                content));
-    own.forEach(
-        (key, content) ->
-            this.own
-                .computeIfAbsent(name(key.product(), content.service()), name -> new HashMap<>())
-                .put(content.node(), content));
+    shared.forEach((key, content) ->
+        this.shared.put(
+            name(key.product(), key.name().substring(SharedMetadata.KEY_PREFIX.length())),
+            content));
+    own.forEach((key, content) ->
+        this.own
+            .computeIfAbsent(name(key.product(), content.service()), name -> new HashMap<>())
+            .put(content.node(), content));
   }
 
   private static String name(String product, String service) {
@@ -136,31 +134,28 @@ public final class PublishedMetadata {
    */
   public Set<Key> unused(Snapshot cluster) {
     Set<Key> unused = new TreeSet<>();
-    forEach(
-        (product, node) -> {
-          if (cluster.node(node.node()).isEmpty()) {
-            unused.add(NodeMetadata.key(product, node.node(), node.service()));
-          }
-        });
-    shared.forEach(
-        (name, content) -> {
-          String product = name.substring(0, name.indexOf('/'));
-          String service = name.substring(product.length() + 1);
-          if (content.isRegistered()
-              && !cluster.catalog().services(product).contains(service)
-              && cluster.view().instances(product, service).isEmpty()) {
-            unused.add(SharedMetadata.key(product, service));
-          }
-        });
+    forEach((product, node) -> {
+      if (cluster.node(node.node()).isEmpty()) {
+        unused.add(NodeMetadata.key(product, node.node(), node.service()));
+      }
+    });
+    shared.forEach((name, content) -> {
+      String product = name.substring(0, name.indexOf('/'));
+      String service = name.substring(product.length() + 1);
+      if (content.isRegistered()
+          && !cluster.catalog().services(product).contains(service)
+          && cluster.view().instances(product, service).isEmpty()) {
+        unused.add(SharedMetadata.key(product, service));
+      }
+    });
     return unused;
   }
 
   /** Calls {@code action} with the product and the metadata for each per-node entry. */
   public void forEach(BiConsumer<String, NodeMetadata> action) {
-    own.forEach(
-        (name, nodes) -> {
-          String product = name.substring(0, name.indexOf('/'));
-          nodes.values().forEach(node -> action.accept(product, node));
-        });
+    own.forEach((name, nodes) -> {
+      String product = name.substring(0, name.indexOf('/'));
+      nodes.values().forEach(node -> action.accept(product, node));
+    });
   }
 }

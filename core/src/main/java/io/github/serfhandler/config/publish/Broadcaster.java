@@ -1,5 +1,6 @@
 package io.github.serfhandler.config.publish;
 
+import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +17,17 @@ public interface Broadcaster {
 
   /** Sends the newest version of a key soon, unless another node does so first. */
   void send(Key key);
+
+  /** Sends what this node has just published. By default, it sends each key on its own. */
+  default void send(ChangeSet.Result published) {
+    published
+        .keys()
+        .forEach((key, result) -> {
+          if (!result.isError()) {
+            send(key);
+          }
+        });
+  }
 
   /**
    * Returns a new future that completes when this node may write the selected products: it has

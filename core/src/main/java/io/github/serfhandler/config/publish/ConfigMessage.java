@@ -4,10 +4,10 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonException;
@@ -117,7 +117,7 @@ public final class ConfigMessage {
   }
 
   /** Returns what a {@code config_preview} would do to this replica. */
-  public Preview preview(Replica replica) throws InterruptedException {
+  public Preview preview(LocalReplica replica) throws InterruptedException {
     if (members.member("c").isPresent()) {
       Update update = update();
       return replica.preview(update.key(), update.version(), signature(), Optional.of(update));

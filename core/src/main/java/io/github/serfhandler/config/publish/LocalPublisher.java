@@ -1,20 +1,26 @@
 package io.github.serfhandler.config.publish;
 
+import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -31,7 +37,7 @@ public final class LocalPublisher {
   /** How long to wait for a command that publishes the same key. All other writes wait too. */
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(3);
 
-  private final Replica replica;
+  private final LocalReplica replica;
   private final Broadcaster broadcaster;
   private final UnaryOperator<Update> signer;
   private final List<Backlog> backlogs;
@@ -46,7 +52,10 @@ public final class LocalPublisher {
    *     RejectedException} if the nodes would not accept it
    */
   public LocalPublisher(
-      Replica replica, Broadcaster broadcaster, UnaryOperator<Update> signer, Backlog... backlogs) {
+      LocalReplica replica,
+      Broadcaster broadcaster,
+      UnaryOperator<Update> signer,
+      Backlog... backlogs) {
     this.replica = replica;
     this.broadcaster = broadcaster;
     this.signer = signer;
@@ -88,18 +97,7 @@ public final class LocalPublisher {
             || !EarlierSignatures.isNewSigner(known.orElseThrow(), update, signer))) {
       return true; // Nothing to change.
     }
-    boolean isRolling = replica.progress().stream().anyMatch(one -> one.key().equals(key));
-    if ((!isSame || isRolling) && replica.requiresRollout(key)) {
-      throw new RejectedException(
-          "changes to %s require a rolling update (config.rolling); run: serf-handler config %s"
-              .formatted(
-                  key,
-                  content.isPresent()
-                      ? "publish %s %s FILE --rolling".formatted(key.product(), key.name())
-                      : "delete %s %s --all-at-once".formatted(key.product(), key.name())));
-    }
-    Update signed = signer.apply(update);
-    broadcaster.requireSendable(signed);
+    Update signed = signed(update, isSame);
     long base = newest.map(Version::number).orElse(-1L);
     boolean isStored;
     try (VersionClaim claim = new VersionClaim(replica.store())) {
@@ -119,6 +117,54 @@ public final class LocalPublisher {
     uncertain.remove(key);
     broadcaster.send(key);
     return true;
+  }
+
+  /** Signs an update, and checks that it may be published to all nodes at once. */
+  private Update signed(Update update, boolean isSame) {
+    Key key = update.key();
+    if (replica.requiresRollout(key)
+        && (!isSame || replica.progress().stream().anyMatch(one -> one.key().equals(key)))) {
+      throw new RejectedException(
+          "changes to %s require a rolling update (config.rolling); run: serf-handler config %s"
+              .formatted(
+                  key,
+                  update.isDeletion()
+                      ? "delete %s %s --all-at-once".formatted(key.product(), key.name())
+                      : "publish %s %s FILE --rolling".formatted(key.product(), key.name())));
+    }
+    Update signed = signer.apply(update);
+    broadcaster.requireSendable(signed);
+    return signed;
+  }
+
+  /**
+   * Deletes keys, in one change set for each product. Throws the same exceptions as {@link
+   * #publish}; if the nodes would not accept one deletion, no key is deleted.
+   */
+  public synchronized void delete(List<Key> keys, String origin) throws InterruptedException {
+    Map<String, List<Update>> products = new TreeMap<>();
+    for (Key key : keys) {
+      requireStored(key.product());
+      Update deletion = Update.ofDeletion(key, NextVersion.of(replica, key).number());
+      products
+          .computeIfAbsent(key.product(), any -> new ArrayList<>())
+          .add(signed(deletion, false));
+    }
+    for (List<Update> deletions : products.values()) {
+      try (ChangeSet set = new ChangeSet(replica.store())) {
+        deletions.forEach(set::add);
+        ChangeSet.Result result = replica.publish(set, origin);
+        broadcaster.send(result);
+        for (UpdateResult one : result.keys().values()) {
+          if (one.isError()) {
+            throw new StoreException(
+                "cannot delete all keys in",
+                replica.store().folder(),
+                new IOException(one.notice().orElse("")));
+          }
+        }
+      }
+    }
   }
 
   /** Throws a {@link RejectedException} unless this node stores a product. */

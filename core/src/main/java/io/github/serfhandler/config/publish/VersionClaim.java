@@ -1,7 +1,7 @@
 package io.github.serfhandler.config.publish;
 
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.Directories;
@@ -35,13 +35,13 @@ public final class VersionClaim implements AutoCloseable {
 
   private static final long RETRY_MILLIS = 10;
 
-  private final ConfigStore store;
+  private final LocalStore store;
   private final Path file;
   private final Set<Long> held = new HashSet<>();
   private @Nullable FileChannel channel;
 
   /** Creates a claim that holds nothing yet. */
-  public VersionClaim(ConfigStore store) {
+  public VersionClaim(LocalStore store) {
     this.store = store;
     this.file = store.folder().resolve(StateFile.FOLDER).resolve("publish.lock");
   }

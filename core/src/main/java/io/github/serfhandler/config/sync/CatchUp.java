@@ -1,9 +1,6 @@
 package io.github.serfhandler.config.sync;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -24,8 +21,9 @@ import java.util.function.Predicate;
 
 /**
  * Holds back the writes of a node that may have missed versions, until it has compared the product
- * with other nodes. That is necessary after a start, a restart of the Serf agent, and a join to at
- * least as many nodes as it knew. Thread-safe.
+ * with other nodes. That is necessary whenever the {@link PartitionHealDetector} says so. The loop
+ * of {@link ConfigSync} owns the state. Only {@link #members}, {@link #lost} and {@link #isDone}
+ * are for other threads, and they exchange immutable values with it.
  *
  * <p>The node compares with three others, since one may be just as new. The comparisons of
  * anti-entropy count too, and this class asks for more only once a client has had to wait.
@@ -62,6 +60,11 @@ final class CatchUp {
 
     /** Returns whether this node has had other members, which it may be about to rejoin. */
     boolean remembersOthers();
+
+    /** Returns whether a transfer is in progress, whose versions arrive together at its end. */
+    default boolean isReceiving() {
+      return false;
+    }
 
     /** Returns whether this node stores any key of a product. */
     boolean hasKeys(String product);
@@ -110,16 +113,24 @@ final class CatchUp {
   private final LongSupplier nanoTime;
   private final Logger log;
 
-  @GuardedBy("this")
   private final Map<String, Progress> products = new HashMap<>();
 
-  /** The other alive members. */
-  @GuardedBy("this")
-  private List<Node> others = List.of();
+  /**
+   * This node's view of the cluster.
+   *
+   * @param period changes whenever this node may have been cut off from most members
+   * @param others the other alive members
+   */
+  private record Members(long period, boolean isSerfAvailable, List<Node> others) {}
 
-  /** The lowest number of alive members since the last beginning; 0 without the Serf agent. */
-  @GuardedBy("this")
-  private int fewest;
+  /** The latest time at which the wait for each product ends in a period. */
+  private record Done(long period, Map<String, Long> ends) {}
+
+  private volatile Members latest = new Members(0, false, List.of());
+  private volatile Done done = new Done(0, Map.of());
+
+  /** The value of {@link #latest} to which {@link #products} belong. */
+  private Members members = latest;
 
   CatchUp(Cluster cluster, LongSupplier nanoTime, Logger log) {
     this.cluster = cluster;
@@ -127,19 +138,30 @@ final class CatchUp {
     this.log = log;
   }
 
-  /** Updates the members, and begins again if this node may have been cut off from most of them. */
-  synchronized void members(Snapshot snapshot) {
-    others =
-        snapshot.catalog().nodes().stream()
-            .filter(
-                node -> node.status() == MemberStatus.ALIVE && !node.name().equals(snapshot.self()))
-            .toList();
-    int alive = others.size() + 1;
-    if (alive >= 2 * fewest) {
-      fewest = alive;
+  /** Sets the members, and makes all products wait again if a partition has healed. */
+  void members(List<Node> others, boolean hasHealed) {
+    latest = new Members(latest.period + (hasHealed ? 1 : 0), true, others);
+  }
+
+  /** Records that the Serf agent is unavailable, which cuts this node off. */
+  void lost() {
+    latest = new Members(latest.period, false, List.of());
+  }
+
+  /** Returns whether a product is known to need no wait. */
+  boolean isDone(String product) {
+    Done known = done;
+    Members now = latest;
+    Long end = known.period == now.period ? known.ends.get(product) : null;
+    return !now.isSerfAvailable || (end != null && nanoTime.getAsLong() - end >= 0);
+  }
+
+  private void adoptMembers() {
+    Members before = members;
+    members = latest;
+    if (members.period != before.period) {
       products.replaceAll((product, last) -> successor(last));
     }
-    fewest = Math.min(fewest, alive);
   }
 
   private Progress successor(Progress last) {
@@ -151,14 +173,9 @@ final class CatchUp {
     return next;
   }
 
-  /** Records that the Serf agent is unavailable, which cuts this node off. */
-  synchronized void lost() {
-    others = List.of();
-    fewest = 0;
-  }
-
   /** Sets the products that this node stores. The waits for all others fail. */
-  synchronized void subscribe(Set<String> names) {
+  void subscribe(Set<String> names) {
+    adoptMembers();
     names.forEach(this::progress);
     for (String product : List.copyOf(products.keySet())) {
       if (!names.contains(product)) {
@@ -168,12 +185,13 @@ final class CatchUp {
     }
   }
 
-  private synchronized Progress progress(String product) {
+  private Progress progress(String product) {
     return products.computeIfAbsent(product, name -> new Progress(nanoTime.getAsLong()));
   }
 
   /** Returns the end of the wait for a product. If it has not ended, {@link #step} is due. */
-  synchronized CompletableFuture<Boolean> await(String product) {
+  CompletableFuture<Boolean> await(String product) {
+    adoptMembers();
     Progress progress = progress(product);
     if (!progress.isAwaited) {
       progress.isAwaited = true;
@@ -186,7 +204,8 @@ final class CatchUp {
   }
 
   /** Records whether this node has all versions that another node had after the wait began. */
-  synchronized void compared(String product, String node, boolean hasAll) {
+  void compared(String product, String node, boolean hasAll) {
+    adoptMembers();
     Progress progress = products.get(product);
     if (progress != null && !progress.done.isDone()) {
       progress.results.merge(node, hasAll, Boolean::logicalOr);
@@ -198,7 +217,7 @@ final class CatchUp {
    * Records that a version of a product has arrived, which is progress unless asked nodes are
    * silent.
    */
-  synchronized void advanced(String product) {
+  void advanced(String product) {
     Progress progress = products.get(product);
     if (progress != null) {
       progress.arrivedAt = nanoTime.getAsLong();
@@ -208,7 +227,8 @@ final class CatchUp {
   }
 
   /** Ends waits and asks nodes. Returns the nanoseconds until the next call. */
-  synchronized long step() {
+  long step() {
+    adoptMembers();
     long wait = WorkerThread.NEVER;
     for (Map.Entry<String, Progress> entry : Map.copyOf(products).entrySet()) {
       Progress progress = entry.getValue();
@@ -221,6 +241,10 @@ final class CatchUp {
         wait = Math.min(wait, askIfDue(entry.getKey(), progress));
       }
     }
+    Map<String, Long> ends = new HashMap<>();
+    products.forEach(
+        (name, one) -> ends.put(name, one.began + (one.done.isDone() ? 0 : LIMIT.toNanos())));
+    done = new Done(members.period, ends);
     return wait;
   }
 
@@ -244,11 +268,13 @@ final class CatchUp {
   }
 
   /** If no other permanent node belongs to a product, any permanent node may keep the copy. */
-  private synchronized List<Node> possibleHolders(String product) {
+  private List<Node> possibleHolders(String product) {
     Predicate<Node> belongs = node -> node.products().contains(product);
     Predicate<Node> isPermanent = node -> !node.isEphemeral();
-    boolean hasPermanent = others.stream().anyMatch(belongs.and(isPermanent));
-    return others.stream().filter(hasPermanent ? belongs : belongs.or(isPermanent)).toList();
+    boolean hasPermanent = members.others.stream().anyMatch(belongs.and(isPermanent));
+    return members.others.stream()
+        .filter(hasPermanent ? belongs : belongs.or(isPermanent))
+        .toList();
   }
 
   /** Returns whether a node is worth waiting for while no comparison has succeeded. */
@@ -260,27 +286,27 @@ final class CatchUp {
     return node.products().contains(product) && (isReceiving || cluster.canAsk(node));
   }
 
-  @GuardedBy("this")
   private boolean isOver(String product, Progress progress) {
     long now = nanoTime.getAsLong();
     boolean isGraceOver = now - progress.began >= GRACE.toNanos();
-    if (others.isEmpty()) {
-      return isGraceOver || fewest == 0 || !cluster.remembersOthers();
+    if (members.others.isEmpty()) {
+      return isGraceOver || !members.isSerfAvailable || !cluster.remembersOthers();
     }
     List<Node> holders = possibleHolders(product);
     long compared = holders.stream().filter(progress::hasAllOf).count();
     List<String> awaited =
         holders.stream()
-            .filter(
-                node ->
-                    progress.isBehind(node)
-                        || (compared == 0 && canSupply(node, product, progress)))
+            .filter(node ->
+                progress.isBehind(node) || (compared == 0 && canSupply(node, product, progress)))
             .map(Node::name)
             .toList();
     if (awaited.isEmpty()) {
       return isGraceOver
           || compared == holders.size()
           || (compared >= COMPARED_NODES && cluster.hasKeys(product));
+    }
+    if (cluster.isReceiving()) {
+      progress.advancedAt = now;
     }
     if (now - progress.advancedAt < PATIENCE.toNanos() && now - progress.began < LIMIT.toNanos()) {
       return false;

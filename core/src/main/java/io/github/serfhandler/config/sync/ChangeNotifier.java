@@ -7,7 +7,8 @@ import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Version;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -17,9 +18,12 @@ import java.util.Optional;
  * Passes the changes that the {@link ConfigIndex} finds on disk to the replica's listeners, and
  * logs files that differ from the published version. Stateless.
  */
-record ChangeNotifier(Replica replica, ConfigIndex index, Logger log) {
-  /** Notifies the listeners. A version that is read for the first time is not a change. */
-  void changed(ConfigIndex.Change change, boolean isInitial) {
+record ChangeNotifier(LocalReplica replica, ConfigIndex index, Logger log) {
+  /**
+   * Reports an edit to the listeners, and returns any other change, which the caller must report. A
+   * version that is read for the first time is not a change.
+   */
+  Optional<KeyChange> changed(ConfigIndex.Change change, boolean isInitial) {
     Optional<Version> before = written(change.before());
     Optional<Version> written = written(change.now());
     boolean isEdited = isEdited(change.now());
@@ -29,12 +33,15 @@ record ChangeNotifier(Replica replica, ConfigIndex index, Logger log) {
     if (isEdited) {
       replica.edited(change.key());
     } else if (written.isPresent() && (isOther || !written.equals(before)) && !isInitial) {
-      if (before.isPresent() && !isOther && written.get().hasContentOf(before.get())) {
-        replica.renewed(change.key(), written.get());
-      } else {
-        replica.changed(change.key(), written.get(), order(change.now()));
-      }
+      return Optional.of(
+          new KeyChange(
+              change.key(),
+              written.get(),
+              order(change.now()),
+              before.isPresent() && !isOther && written.get().hasContentOf(before.get()),
+              change.now().flatMap(KeyState::newest).orElseThrow().authorship()));
     }
+    return Optional.empty();
   }
 
   /** Logs that a file has begun or ceased to differ from the published version. */

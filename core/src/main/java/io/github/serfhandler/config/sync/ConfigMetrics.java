@@ -20,33 +20,32 @@ final class ConfigMetrics {
         "serf_handler_config_keys_max",
         "Maximum number of published keys that this node stores.",
         index.store().limit().max());
-    outOfSync.forEach(
-        (product, isOutOfSync) -> {
-          int keys = 0;
-          int different = 0;
-          for (KeyState state : index.keys(product).values()) {
-            Optional<Version> version = state.version();
-            keys += version.isPresent() && !version.get().deleted() ? 1 : 0;
-            different += state.drift().isPresent() && state.drift().get() != UNMANAGED ? 1 : 0;
-          }
-          sink.gauge(
-              "serf_handler_config_keys",
-              "Number of published configuration keys.",
-              keys,
-              "product",
-              product);
-          sink.gauge(
-              "serf_handler_config_keys_different",
-              "Number of keys whose file differs from the published version.",
-              different,
-              "product",
-              product);
-          sink.gauge(
-              "serf_handler_config_out_of_sync",
-              "Whether the last comparison with other nodes found a difference (1) or none (0).",
-              isOutOfSync ? 1 : 0,
-              "product",
-              product);
-        });
+    outOfSync.forEach((product, isOutOfSync) -> {
+      int keys = 0;
+      int different = 0;
+      for (KeyState state : index.keys(product).values()) {
+        Optional<Version> version = state.version();
+        keys += version.isPresent() && !version.get().deleted() ? 1 : 0;
+        different += state.drift().isPresent() && state.drift().get() != UNMANAGED ? 1 : 0;
+      }
+      sink.gauge(
+          "serf_handler_config_keys",
+          "Number of published configuration keys.",
+          keys,
+          "product",
+          product);
+      sink.gauge(
+          "serf_handler_config_keys_different",
+          "Number of keys whose file differs from the published version.",
+          different,
+          "product",
+          product);
+      sink.gauge(
+          "serf_handler_config_out_of_sync",
+          "Whether the last comparison with other nodes found a difference (1) or none (0).",
+          isOutOfSync ? 1 : 0,
+          "product",
+          product);
+    });
   }
 }

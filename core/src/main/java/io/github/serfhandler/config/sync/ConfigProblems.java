@@ -9,12 +9,14 @@ import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.util.Names;
@@ -97,7 +99,7 @@ final class ConfigProblems {
     }
   }
 
-  private final Replica replica;
+  private final LocalReplica replica;
   private final ConfigIndex index;
   private final Supplier<String> peerPort;
 
@@ -136,7 +138,7 @@ final class ConfigProblems {
    * @param nanoTime a time source like {@link System#nanoTime}
    */
   ConfigProblems(
-      Replica replica, ConfigIndex index, Supplier<String> peerPort, LongSupplier nanoTime) {
+      LocalReplica replica, ConfigIndex index, Supplier<String> peerPort, LongSupplier nanoTime) {
     this.replica = replica;
     this.index = index;
     this.peerPort = peerPort;
@@ -256,7 +258,6 @@ final class ConfigProblems {
 
   /** Returns all problems. */
   List<Problem> all() {
-    changes.track();
     Map<Key, Replica.Rejection> rejections = new TreeMap<>(replica.rejections());
     Map<Fault, List<Key>> missing = new LinkedHashMap<>();
     rejections.forEach((key, one) -> addMissing(key, one, missing));
@@ -265,9 +266,8 @@ final class ConfigProblems {
     Map<Fault, List<Key>> faults = new LinkedHashMap<>();
     new TreeMap<>(files).forEach((key, fault) -> add(key, fault, faults));
     new TreeMap<>(unsent)
-        .forEach(
-            (key, reason) ->
-                add(key, new Fault(Symptom.UNSENT, key.product(), reason, ""), faults));
+        .forEach((key, reason) ->
+            add(key, new Fault(Symptom.UNSENT, key.product(), reason, ""), faults));
     faults.forEach((fault, keys) -> found.add(fault.of(keys, "")));
     for (String product : new TreeSet<>(index.products())) {
       String reason = index.problem(product);
@@ -275,16 +275,15 @@ final class ConfigProblems {
         found.add(of(ProblemCode.CONFIG_UNREADABLE, product, "is unreadable", reason));
       }
     }
-    comparisonFailures.forEach(
-        (product, reason) ->
-            found.add(
-                index.keys(product).isEmpty()
-                    ? of(ProblemCode.CONFIG_MISSING, product, "is missing", reason)
-                    : Problem.warning(
-                            ProblemCode.CONFIG_INCOMPLETE,
-                            "the configuration of " + product + " may be incomplete")
-                        .because(reason)
-                        .naming(product)));
+    comparisonFailures.forEach((product, reason) ->
+        found.add(
+            index.keys(product).isEmpty()
+                ? of(ProblemCode.CONFIG_MISSING, product, "is missing", reason)
+                : Problem.warning(
+                        ProblemCode.CONFIG_INCOMPLETE,
+                        "the configuration of " + product + " may be incomplete")
+                    .because(reason)
+                    .naming(product)));
     Set<Key> untrusted = new TreeSet<>(retired);
     if (!untrusted.isEmpty()) {
       found.add(
@@ -305,14 +304,17 @@ final class ConfigProblems {
     }
     limit
         .get()
-        .ifPresent(
-            text ->
-                found.add(
-                    Problem.warning(
-                            ProblemCode.KEY_LIMIT_NEAR,
-                            "the number of configuration keys is close to the limit")
-                        .because(text)));
+        .ifPresent(text ->
+            found.add(
+                Problem.warning(
+                        ProblemCode.KEY_LIMIT_NEAR,
+                        "the number of configuration keys is close to the limit")
+                    .because(text)));
     return found;
+  }
+
+  Input changes() {
+    return Input.anyOf(changes, limit, replica.rejectionChanges());
   }
 
   /**
@@ -332,7 +334,7 @@ final class ConfigProblems {
    * Returns a problem for the last untrusted version that other nodes sent. Anti-entropy resends
    * what this node lacks, so the problem expires if the version is not received for a while.
    */
-  @SuppressWarnings("ReferenceEquality") // See Replica.distrusted().
+  @SuppressWarnings("ReferenceEquality") // See LocalReplica.distrusted().
   private synchronized Optional<Problem> distrusted() {
     Optional<Map.Entry<Key, Replica.Rejection>> last = replica.distrusted();
     long now = nanoTime.getAsLong();
@@ -342,15 +344,13 @@ final class ConfigProblems {
     }
     return distrusted
         .filter(one -> now - distrustedAt < UNTRUSTED_NANOS)
-        .map(
-            one ->
-                Problem.warning(
-                        ProblemCode.KEY_UNTRUSTED,
-                        "a version of " + one.getKey() + " is not trusted")
-                    .because(one.getValue().reason())
-                    .fix(
-                        "compare config.trusted on the nodes, and list the signers: serf-handler config resign --dry-run")
-                    .naming(one.getKey().toString()));
+        .map(one ->
+            Problem.warning(
+                    ProblemCode.KEY_UNTRUSTED, "a version of " + one.getKey() + " is not trusted")
+                .because(one.getValue().reason())
+                .fix(
+                    "compare config.trusted on the nodes, and list the signers: serf-handler config resign --dry-run")
+                .naming(one.getKey().toString()));
   }
 
   private static Problem of(ProblemCode code, String product, String what, String reason) {

@@ -13,12 +13,15 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.ChangeSet;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.antientropy.AntiEntropy;
@@ -28,6 +31,7 @@ import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.SetAnnouncement;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
@@ -39,6 +43,8 @@ import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Loop;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -56,11 +62,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -71,16 +76,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps this node's configuration in sync with the other nodes. It runs {@link AntiEntropy} over a
- * Serf agent on the thread {@code config-sync}, serves peers and fetches from them. Thread-safe.
+ * Serf agent on a {@link Loop}, serves peers and fetches from them. Thread-safe.
  *
- * <p>All other threads only add tasks to a bounded queue. If the queue is full, tasks are dropped.
- * That is safe, because the next digest reports the same difference again, and the {@link
- * ConfigIndex} reports each changed file.
+ * <p>All other threads only post tasks to it. If its queue is full, tasks are dropped. That is
+ * safe, because the next digest reports the same difference again, and the {@link ConfigIndex}
+ * reports each changed file.
  */
 public final class ConfigSync
-    implements Broadcaster, SnapshotListener, Replica.Listener, AutoCloseable {
-  private static final int MAX_QUEUE = 4096;
-
+    implements Broadcaster, SnapshotListener, KeyChange.Listener, AutoCloseable {
   /** Maximum total size of the digests in the queue. A digest has about 400 bytes by default. */
   private static final int MAX_DIGEST_BYTES = 2 << 20;
 
@@ -95,11 +98,13 @@ public final class ConfigSync
   private static final String DIGEST = "digest";
 
   private final Scheduler scheduler;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final SerfClient client;
   private final GossipBudget budget;
   private final PeerMessages peers;
   private final ConfigIndex index;
+  private final CurrentKeys keys;
+  private final SetAnnouncer announcer;
   private final AntiEntropy antiEntropy;
   private final Network network;
   private final CatchUp catchUp;
@@ -110,8 +115,7 @@ public final class ConfigSync
   private final ConfigProblems faults;
   private final ChangeNotifier notifier;
   private final Logger log;
-  private final WorkerThread worker;
-  private final BlockingQueue<Task> queue = new ArrayBlockingQueue<>(MAX_QUEUE);
+  private final Loop loop;
 
   private final AtomicInteger digestBytes = new AtomicInteger();
 
@@ -128,7 +132,10 @@ public final class ConfigSync
   /** A copy of {@link AntiEntropy#outOfSync} for other threads. */
   private volatile Map<String, Boolean> outOfSync = Map.of();
 
-  // Confined to the thread that polls the Serf agent.
+  /** Whether a partition has healed since the last pass. */
+  private final AtomicBoolean hasHealed = new AtomicBoolean();
+
+  // Confined to the thread that builds the snapshots.
   private final PartitionHealDetector healing = new PartitionHealDetector();
 
   // Written by the thread config-sync.
@@ -157,7 +164,7 @@ public final class ConfigSync
       Scheduler scheduler,
       SyncSettings settings,
       PeerPort port,
-      Replica replica,
+      LocalReplica replica,
       ConfigIndex index,
       SerfClient client,
       GossipBudget budget,
@@ -168,13 +175,15 @@ public final class ConfigSync
       Path confDir,
       Logger log) {
     this.scheduler = scheduler;
-    this.worker = scheduler.worker(Activity.CONFIG_SYNC);
+    this.loop = scheduler.loop(Activity.CONFIG_SYNC, log);
     this.replica = replica;
     this.client = client;
     this.budget = budget;
     this.peers = peers;
     this.log = log;
     this.index = index;
+    this.keys = new CurrentKeys(replica, index);
+    this.announcer = new SetAnnouncer(client, scheduler::nanoTime, log);
     this.notifier = new ChangeNotifier(replica, index, log);
     PeerSecret secret = settings.secret().orElse(null);
     this.tag = new PeerPortTag(client, isTagSetWithServices, scheduler.nanoTime(), log);
@@ -183,11 +192,12 @@ public final class ConfigSync
         secret == null
             ? null
             : new PeerFetcher(
-                scheduler, replica, index, new PeerClient(secret), this::compared, log);
+                scheduler, replica, keys, new PeerClient(secret), this::compared, log);
     this.server =
         secret == null || settings.listen().isEmpty()
             ? null
-            : new PeerServer(scheduler, port, settings.listen().get(), secret, replica, index, log);
+            : new PeerServer(
+                scheduler, port, settings.listen().get(), secret, replica, index, keys, log);
     this.network = new Network(settings.limits());
     int payload = settings.limits().roomInEvent(ConfigEvent.DIGEST.wireName());
     this.antiEntropy =
@@ -201,11 +211,10 @@ public final class ConfigSync
     this.leftProducts = new UnsubscribedProducts(replica.store(), files, confDir, log);
     this.maintainedAt = scheduler.nanoTime();
     this.nextCount = maintainedAt;
-    index.follow(
-        () -> {
-          hasIndexChanged = true;
-          worker.signal();
-        });
+    index.follow(() -> {
+      hasIndexChanged = true;
+      loop.signal();
+    });
     replica.addListener(this);
     replica.useIndex(index);
     peers.subscribe(
@@ -215,7 +224,7 @@ public final class ConfigSync
 
   private void compared(String product, String problem) {
     faults.compared(product, problem);
-    worker.signal();
+    loop.signal();
   }
 
   /** Adds a route to the peer port, if this node has one. */
@@ -239,12 +248,25 @@ public final class ConfigSync
     isSerfAvailable = false;
     healing.lost();
     catchUp.lost();
+    loop.signal();
     started.complete(null);
   }
 
   @Override
   public void read(Snapshot current) {
-    catchUp.members(current); // Clients must not see the new members first.
+    List<Node> others =
+        current.catalog().nodes().stream()
+            .filter(
+                node -> node.status() == MemberStatus.ALIVE && !node.name().equals(current.self()))
+            .toList();
+    boolean healed = healing.seen(others.size() + 1);
+    catchUp.members(others, healed); // Clients must not see the new members first.
+    if (healed) {
+      hasHealed.set(true);
+      if (fetcher != null) {
+        fetcher.wasCutOff();
+      }
+    }
   }
 
   @Override
@@ -257,14 +279,13 @@ public final class ConfigSync
       self = member.name().equals(result.agentName()) ? member : self;
     }
     int nodes = Math.max(1, alive);
-    boolean healed = healing.seen(nodes);
     Member local = self;
     if (fetcher != null) {
       fetcher.members(
           result.members(), result.agentName(), tags().getOrDefault(PeerFetcher.TAG, ""));
     }
-    worker.start(this::step, log);
-    if (!enqueue(() -> onPass(result.snapshot(), local, nodes, healed))) {
+    loop.start(this::step);
+    if (!enqueue(() -> onPass(result.snapshot(), local, nodes))) {
       Reactions.pollIn(Duration.ofSeconds(1));
     }
   }
@@ -273,19 +294,24 @@ public final class ConfigSync
 
   @Override
   public void received(Key key, Version version) {
-    enqueue(
-        () -> {
-          if (replica.shared().contains(key.product())) {
-            // A forked handler or a command may already have stored the update.
-            refresh(key);
-            antiEntropy.updateReceived(key.product(), key.name(), version, scheduler.nanoTime());
-          }
-        });
+    enqueue(() -> {
+      if (replica.shared().contains(key.product())) {
+        // A forked handler or a command may already have stored the update.
+        refresh(key);
+        antiEntropy.updateReceived(key.product(), key.name(), version, scheduler.nanoTime());
+      }
+    });
   }
 
   @Override
   public void changed(Key key, Version version) {
     enqueue(() -> refresh(key));
+  }
+
+  @Override
+  public void changedTogether(List<KeyChange> changes) {
+    hasIndexChanged = true;
+    loop.signal();
   }
 
   @Override
@@ -311,7 +337,49 @@ public final class ConfigSync
 
   @Override
   public void digestReceived(byte[] payload) {
-    enqueue(payload.length, () -> antiEntropy.digestReceived(payload, scheduler.nanoTime()));
+    SetAnnouncement set = SetAnnouncement.parse(payload).orElse(null);
+    if (set == null) {
+      enqueue(payload.length, () -> antiEntropy.digestReceived(payload, scheduler.nanoTime()));
+    } else if (set.holder().equals(snapshot.self())) {
+      enqueue(() -> {
+        if (!announcer.hasAnnounced(set)) { // A command on this node has published the set.
+          sendKeys(set);
+        }
+      });
+    } else if (fetcher != null && replica.shared().contains(set.product())) {
+      fetcher.fetch(set);
+    }
+  }
+
+  @Override
+  public void send(ChangeSet.Result published) {
+    ChangeSetId id = published.id().orElse(null);
+    if (id == null) {
+      Broadcaster.super.send(published);
+      return;
+    }
+    String product = published.keys().keySet().iterator().next().product();
+    enqueue(() -> {
+      SetAnnouncement set = new SetAnnouncement(product, id, snapshot.self());
+      if (tag.isOwn()) {
+        network.attempt(() -> announcer.announce(set));
+      }
+      sendKeys(set);
+      announcer.reportSplit(set, tag.isOwn());
+    });
+  }
+
+  /** Broadcasts the keys of a set of this node one by one, if some node cannot fetch it. */
+  private void sendKeys(SetAnnouncement set) throws InterruptedException {
+    refreshAll(scheduler.nanoTime());
+    network.attempt(() -> {
+      announcer.readMembers(set.holder());
+      if (!tag.isOwn() || announcer.needsKeys(set.product(), set.holder())) {
+        for (String name : keys.names(set.product(), set.set())) {
+          antiEntropy.broadcast(set.product(), name, scheduler.nanoTime());
+        }
+      }
+    });
   }
 
   private void sendDigest(String node, byte[] request) {
@@ -330,7 +398,12 @@ public final class ConfigSync
 
   private void compare(String node, byte[] digest) {
     BiConsumer<String, Boolean> result =
-        (product, hasAll) -> catchUp.compared(product, node, hasAll);
+        (product, hasAll) -> {
+          catchUp.compared(product, node, hasAll);
+          if (fetcher != null) {
+            fetcher.compared(product, hasAll);
+          }
+        };
     enqueue(
         digest.length,
         () -> antiEntropy.directDigestReceived(digest, scheduler.nanoTime(), result));
@@ -344,38 +417,44 @@ public final class ConfigSync
 
   @Override
   public void send(Key key) {
-    enqueue(
-        () -> {
-          if (refreshNow) { // The product may be new.
-            refreshAll(scheduler.nanoTime());
-          }
-          refresh(key);
-          KeyState state = index.keys(key.product()).get(key.name());
-          boolean isFromSource =
-              state != null && state.newest().filter(Entry::isFromStore).isPresent();
-          if (isFromSource || key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
-            antiEntropy.broadcast(key.product(), key.name(), scheduler.nanoTime());
-          } else {
-            antiEntropy.broadcastFirst(key.product(), key.name(), scheduler.nanoTime());
-          }
-        });
+    enqueue(() -> {
+      if (refreshNow) { // The product may be new.
+        refreshAll(scheduler.nanoTime());
+      }
+      refresh(key);
+      KeyState state = index.keys(key.product()).get(key.name());
+      boolean isFromSource = state != null && state.newest().filter(Entry::isFromStore).isPresent();
+      if (isFromSource || key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
+        antiEntropy.broadcast(key.product(), key.name(), scheduler.nanoTime());
+      } else {
+        antiEntropy.broadcastFirst(key.product(), key.name(), scheduler.nanoTime());
+      }
+    });
   }
 
   @Override
   public CompletableFuture<Boolean> caughtUp(Predicate<String> products) {
-    return started.thenCompose(
-        unused -> {
-          CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-          for (String product : replica.withKept(replica.shared())) {
-            if (products.test(product)) {
-              all = all.thenCombine(catchUp.await(product), Boolean::logicalAnd);
-            }
-          }
-          if (!all.isDone()) {
-            worker.signal();
-          }
-          return all;
-        });
+    return started.thenCompose(unused -> {
+      CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+      for (String product : replica.withKept(replica.shared())) {
+        if (products.test(product) && !catchUp.isDone(product)) {
+          all = all.thenCombine(awaitCatchUp(product), Boolean::logicalAnd);
+        }
+      }
+      return all;
+    });
+  }
+
+  private CompletableFuture<Boolean> awaitCatchUp(String product) {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    Loop.Message wait =
+        () -> {
+          var unused = catchUp.await(product).thenAccept(result::complete);
+        };
+    if (!loop.tryPost(wait)) {
+      result.complete(false);
+    }
+    return result;
   }
 
   /** Waits for the pulls that are under way, and returns false at the deadline. */
@@ -386,11 +465,11 @@ public final class ConfigSync
   /** Queues a task; returns false if the queue is full. */
   @CanIgnoreReturnValue
   private boolean enqueue(Task task) {
-    boolean added = queue.offer(task);
+    boolean added = loop.tryPost(() -> handle(task));
     if (!added) {
       refreshNow = true;
+      loop.signal();
     }
-    worker.signal();
     return added;
   }
 
@@ -414,15 +493,9 @@ public final class ConfigSync
   /** Performs the work that is due, and returns the nanoseconds until the next call. */
   private long step() throws InterruptedException {
     if (closing) {
-
+      catchUp.subscribe(Set.of());
       ended.countDown();
       return WorkerThread.NEVER;
-    }
-    boolean isDue = false;
-    for (int i = 0; i < MAX_QUEUE && !isDue && !queue.isEmpty(); i++) {
-      handle(queue.remove());
-      // A constant stream of local changes must not delay the messages to other nodes.
-      isDue = antiEntropy.nextDeadline() <= scheduler.nanoTime();
     }
     long now = scheduler.nanoTime();
     if (refreshNow || hasIndexChanged) {
@@ -441,7 +514,7 @@ public final class ConfigSync
     }
     now = scheduler.nanoTime();
     wait = Math.min(wait, Math.min(untilMaintenance(now), antiEntropy.nextDeadline() - now));
-    return queue.isEmpty() && !refreshNow ? wait : 0;
+    return refreshNow ? 0 : wait;
   }
 
   private long untilMaintenance(long now) {
@@ -462,8 +535,9 @@ public final class ConfigSync
     }
   }
 
-  private void onPass(Snapshot current, @Nullable Member self, int nodes, boolean healed)
+  private void onPass(Snapshot current, @Nullable Member self, int nodes)
       throws InterruptedException {
+    boolean healed = hasHealed.getAndSet(false);
     long now = scheduler.nanoTime();
     antiEntropy.clusterSize(nodes);
     needsMaintenance |=
@@ -506,9 +580,18 @@ public final class ConfigSync
     hasIndexChanged = false;
     Set<String> readBefore = index.products();
     ConfigIndex.Refreshed refreshed = index.refresh(replica.shared());
+    List<KeyChange> changes = new ArrayList<>();
     for (ConfigIndex.Change change : refreshed.changes()) {
-      handle(() -> apply(change, !readBefore.contains(change.key().product()), now));
+      boolean isInitial = !readBefore.contains(change.key().product());
+      handle(() -> apply(change, isInitial, now).ifPresent(changes::add));
     }
+    handle(() -> replica.changed(changes));
+    for (String product : index.products()) {
+      if (!readBefore.contains(product) && index.problem(product).isEmpty()) {
+        replica.found(product, index.keys(product));
+      }
+    }
+    keys.refresh();
     refreshed.rewritten().forEach(notifier::rewritten);
     Set<String> found = Set.copyOf(refreshed.problems());
     for (String problem : found) {
@@ -526,12 +609,11 @@ public final class ConfigSync
     needsMaintenance = false;
     faults.verifySignatures();
     outOfSync = antiEntropy.outOfSync();
-    outOfSync.forEach(
-        (product, isOutOfSync) -> {
-          if (!isOutOfSync) {
-            faults.forget(product);
-          }
-        });
+    outOfSync.forEach((product, isOutOfSync) -> {
+      if (!isOutOfSync) {
+        faults.forget(product);
+      }
+    });
     if (now - nextCount >= 0) {
       nextCount = now + KEY_COUNT_INTERVAL.toNanos();
       try {
@@ -542,12 +624,11 @@ public final class ConfigSync
     }
     if (isSerfAvailable) {
       Set<String> used = new HashSet<>(replica.withKept(snapshot.subscription().products()));
-      outOfSync.forEach(
-          (product, isOutOfSync) -> {
-            if (isOutOfSync) { // Another node may not have everything yet.
-              used.add(product);
-            }
-          });
+      outOfSync.forEach((product, isOutOfSync) -> {
+        if (isOutOfSync) { // Another node may not have everything yet.
+          used.add(product);
+        }
+      });
       leftProducts.check(snapshot, used, now);
       subscribe(now); // The check may have removed the files of a product.
     } else {
@@ -561,6 +642,10 @@ public final class ConfigSync
     return faults.all();
   }
 
+  public Input problemChanges() {
+    return Input.anyOf(faults.changes(), tag.problem);
+  }
+
   /** Adds the metrics of the configuration. */
   public void collect(MetricSink sink) {
     ConfigMetrics.collect(index, outOfSync, sink);
@@ -570,7 +655,8 @@ public final class ConfigSync
     try {
       Optional<ConfigIndex.Change> change = index.refresh(key);
       if (change.isPresent()) {
-        apply(change.get(), /* isInitial= */ false, scheduler.nanoTime());
+        replica.changed(
+            apply(change.get(), /* isInitial= */ false, scheduler.nanoTime()).stream().toList());
       }
     } catch (RejectedException | StoreException e) {
       log.log(Level.DEBUG, String.valueOf(e.getMessage())); // The index tries again.
@@ -578,12 +664,12 @@ public final class ConfigSync
   }
 
   /**
-   * Passes a change from the index to anti-entropy and the replica's listeners.
+   * Passes a change from the index to anti-entropy, and returns it for the replica's listeners.
    *
    * @param isInitial whether the product is being read for the first time, so that the key has not
    *     actually changed
    */
-  private void apply(ConfigIndex.Change change, boolean isInitial, long now) {
+  private Optional<KeyChange> apply(ConfigIndex.Change change, boolean isInitial, long now) {
     String product = change.key().product();
     String key = change.key().name();
     Optional<Version> revision = change.now().flatMap(KeyState::version);
@@ -598,10 +684,10 @@ public final class ConfigSync
       antiEntropy.removed(product, key, now);
       replica.removed(change.key());
     }
-    notifier.changed(change, isInitial);
     faults.stored(change.key(), change.now().flatMap(KeyState::newest), isInitial);
     faults.changed(change.key(), change.now());
     notifier.logDrift(change);
+    return notifier.changed(change, isInitial);
   }
 
   /** Compares by digest where possible, because that is much cheaper than a pull. */
@@ -627,13 +713,20 @@ public final class ConfigSync
       }
       if (fetcher != null && (isRepeated || !peers.isPeer(node))) {
         fetcher.compare(
-            product, node.name(), hasAll -> catchUp.compared(product, node.name(), hasAll));
+            product,
+            node.name(),
+            hasAll -> enqueue(() -> catchUp.compared(product, node.name(), hasAll)));
       }
     }
 
     @Override
     public boolean remembersOthers() {
       return remembersOthers.getAsBoolean();
+    }
+
+    @Override
+    public boolean isReceiving() {
+      return fetcher != null && fetcher.isReceiving();
     }
 
     @Override
@@ -688,24 +781,32 @@ public final class ConfigSync
 
     @Override
     public void repair(String product, String key) {
-      attempt(
-          () -> {
-            Key configKey = new Key(product, key);
-            Optional<Update> update = replica.newest(configKey);
-            if (update.isPresent()) {
-              boolean fromStore = replica.store().history(configKey).get(0).isFromStore();
-              Publisher used = fromStore ? sourcePublisher : publisher;
-              try {
-                Publisher.Transport way =
-                    used.send(update.get(), snapshot.self(), tag.isOwn()).way();
-                log.log(Level.DEBUG, update.get() + " sent: " + way);
-                faults.sent(configKey, "");
-              } catch (TooLongException e) {
-                faults.sent(configKey, String.valueOf(e.getMessage()));
-                throw e;
-              }
-            }
-          });
+      attempt(() -> {
+        Key configKey = new Key(product, key);
+        Optional<Update> update = replica.newest(configKey);
+        if (update.isPresent() && !isLeftToItsSet(update.get())) {
+          boolean fromStore = replica.store().history(configKey).get(0).isFromStore();
+          Publisher used = fromStore ? sourcePublisher : publisher;
+          try {
+            Publisher.Transport way = used.send(update.get(), snapshot.self(), tag.isOwn()).way();
+            log.log(Level.DEBUG, update.get() + " sent: " + way);
+            faults.sent(configKey, "");
+          } catch (TooLongException e) {
+            faults.sent(configKey, String.valueOf(e.getMessage()));
+            throw e;
+          }
+        }
+      });
+    }
+
+    /** Announces the change set of a version, and returns whether that suffices for now. */
+    private boolean isLeftToItsSet(Update update) {
+      String product = update.key().product();
+      ChangeSetId set = ChangeSetId.of(update.authorship()).orElse(null);
+      return set != null
+          && tag.isOwn()
+          && !announcer.announce(new SetAnnouncement(product, set, snapshot.self()))
+          && !announcer.needsKeys(product, snapshot.self());
     }
 
     private void attempt(Task task) {
@@ -750,11 +851,10 @@ public final class ConfigSync
 
     @Override
     public void archive(String product, List<String> keys) {
-      attempt(
-          () -> {
-            replica.store().archive(product, keys);
-            keys.forEach(key -> enqueue(() -> refresh(new Key(product, key))));
-          });
+      attempt(() -> {
+        replica.store().archive(product, keys);
+        keys.forEach(key -> enqueue(() -> refresh(new Key(product, key))));
+      });
     }
   }
 
@@ -762,21 +862,21 @@ public final class ConfigSync
   @Override
   public void close() {
     closing = true;
-    catchUp.subscribe(Set.of());
     if (server != null) {
       server.close();
     }
     if (fetcher != null) {
       fetcher.close();
     }
-    worker.signal();
+    loop.signal();
     try {
       boolean unused =
-          !worker.isStarted() || ended.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+          !loop.isStarted() || ended.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    worker.close();
+    loop.close();
+    keys.close();
     index.close();
   }
 }

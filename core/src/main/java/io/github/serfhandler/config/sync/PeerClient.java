@@ -2,6 +2,7 @@ package io.github.serfhandler.config.sync;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -34,15 +35,19 @@ import java.util.concurrent.ConcurrentHashMap;
  * Requests configuration from other nodes over the peer port. Thread-safe.
  *
  * <p>Requests and responses are JSON, encrypted by {@link MessageCipher}. A response has one value
- * per line. There are three requests:
+ * per line. There are four requests:
  *
  * <pre>{@code
  * {"v":2,"product":"shop","after":"db"}    the keys after db, in order; none after the last one
  *     {"key":"web","version":7,"sha256":"…","size":120,"order":"…"}
  *     {"key":"zone","version":3,"size":0}                          deleted
+ * {"v":2,"product":"shop","after":"","recent":4}   only those stored in the last 4 s
  * {"v":2,"product":"shop","keys":["web"]}  the newest versions; not all if they are long
  *     {"key":"web","version":7,"signature":"…"}
  *     {"port":80}                                                  the content; null if deleted
+ * {"v":2,"product":"shop","set":{"key":"change.set.3fa9c2d1.200","after":""}}
+ *                                          as for keys, if the node has the whole set
+ *
  * {"v":2,"product":"shop","offered":{"key":"web","version":8,"sha256":"…"}}
  *     {"key":"web","version":8}                                    not published yet
  *     {"port":81}
@@ -53,6 +58,11 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PeerClient {
   static final String PATH = "/v1";
   static final int VERSION = 2;
+
+  /** The field in a request for several keys that says that they will be stored together. */
+  static final String WHOLE = "whole";
+
+  static final String RECENT = "recent";
 
   /**
    * Maximum size of a response before encryption, sufficient for the longest content and its header
@@ -117,12 +127,22 @@ public final class PeerClient {
    */
   List<RemoteKey> keys(InetSocketAddress peer, String product, String after)
       throws InterruptedException {
+    return keys(peer, product, after, 0);
+  }
+
+  /** Like the other method, but lets the node omit older versions, unless the time is 0. */
+  List<RemoteKey> keys(InetSocketAddress peer, String product, String after, long recentSeconds)
+      throws InterruptedException {
+    JsonObject.Builder request = message(product, "after", JsonValue.of(after));
+    if (recentSeconds > 0) {
+      request.put(RECENT, recentSeconds);
+    }
     return request(
         peer,
         product,
         () -> {
           List<RemoteKey> keys = new ArrayList<>();
-          for (byte[] line : lines(peer, product, "after", JsonValue.of(after))) {
+          for (byte[] line : lines(peer, request)) {
             JsonValue in = JsonValue.parse(line);
             long version = in.required("version").asLong();
             Optional<JsonValue> sha256 = in.member("sha256");
@@ -165,22 +185,44 @@ public final class PeerClient {
         product,
         () -> {
           JsonArray names = JsonArray.ofTexts(keys.stream().map(RemoteKey::name).toList());
-          List<byte[]> lines = lines(peer, product, "keys", names);
-          List<Update> updates = new ArrayList<>();
-          for (int i = 0; i + 1 < lines.size(); i += 2) {
-            JsonValue head = JsonValue.parse(lines.get(i));
-            JsonValue content = JsonValue.parse(lines.get(i + 1));
-            updates.add(
-                Update.of(
-                        new Key(product, head.required("key").asText()),
-                        head.required("version").asLong(),
-                        content.isNull() ? Optional.empty() : Optional.of(content.asObject()))
-                    .withSignature(head.member("signature").map(JsonValue::asText))
-                    .with(Authorship.of(head)));
-          }
-          return updates;
+          JsonObject.Builder request = message(product, "keys", names);
+          return updates(
+              product, lines(peer, keys.size() > 1 ? request.put(WHOLE, true) : request));
         },
         () -> LegacyPeerFormat.updates(legacyConnection(peer), product, keys));
+  }
+
+  private static List<Update> updates(String product, List<byte[]> lines) {
+    List<Update> updates = new ArrayList<>();
+    for (int i = 0; i + 1 < lines.size(); i += 2) {
+      JsonValue head = JsonValue.parse(lines.get(i));
+      JsonValue content = JsonValue.parse(lines.get(i + 1));
+      updates.add(
+          Update.of(
+                  new Key(product, head.required("key").asText()),
+                  head.required("version").asLong(),
+                  content.isNull() ? Optional.empty() : Optional.of(content.asObject()))
+              .withSignature(head.member("signature").map(JsonValue::asText))
+              .with(Authorship.of(head)));
+    }
+    return updates;
+  }
+
+  /**
+   * Returns the next versions of a change set, sorted by name.
+   *
+   * @param set see {@link ChangeSetId#key}
+   * @param after the last key of the previous page, or {@code ""} for the first page
+   * @return the updates; empty if the node does not have all versions of the set
+   * @throws PeerException if there is no valid response
+   */
+  List<Update> set(InetSocketAddress peer, Key set, String after) throws InterruptedException {
+    JsonValue wanted = JsonObject.builder().put("key", set.name()).put("after", after).build();
+    return request(
+        peer,
+        set.product(),
+        () -> updates(set.product(), lines(peer, message(set.product(), "set", wanted))),
+        List::of);
   }
 
   /**
@@ -199,7 +241,7 @@ public final class PeerClient {
                   .put("version", version.number())
                   .put("sha256", version.sha256())
                   .build();
-          List<byte[]> lines = lines(peer, key.product(), "offered", wanted);
+          List<byte[]> lines = lines(peer, message(key.product(), "offered", wanted));
           if (lines.size() != 2) {
             throw new IllegalArgumentException(lines.size() + " lines");
           }
@@ -262,11 +304,13 @@ public final class PeerClient {
   }
 
   /** Sends a request with one additional JSON field, and returns the lines of the response. */
-  private List<byte[]> lines(InetSocketAddress peer, String product, String name, JsonValue value)
+  private static JsonObject.Builder message(String product, String name, JsonValue value) {
+    return JsonObject.builder().put("v", VERSION).put("product", product).put(name, value);
+  }
+
+  private List<byte[]> lines(InetSocketAddress peer, JsonObject.Builder message)
       throws IOException, InterruptedException {
-    JsonObject content =
-        JsonObject.builder().put("v", VERSION).put("product", product).put(name, value).build();
-    byte[] reply = send(peer, cipher, content.compact().getBytes(StandardCharsets.UTF_8));
+    byte[] reply = send(peer, cipher, message.build().compact().getBytes(StandardCharsets.UTF_8));
     List<byte[]> lines = lines(reply);
     if (lines.size() == 1) {
       Optional<JsonValue> error = JsonValue.parse(lines.get(0)).member("error");

@@ -5,19 +5,20 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.Announcement;
-import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore.KeyState;
-import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ChangeSet;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.SetAnnouncement;
 import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.schedule.Scheduler;
@@ -29,7 +30,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +45,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,27 +80,21 @@ public final class PeerFetcher implements AutoCloseable {
   private static final long MAX_JITTER_MILLIS = 5_000;
   private static final int FETCH_ATTEMPTS = 4;
 
-  private static final int MAX_KEYS = 100_000;
-  private static final int BATCH_KEYS = 256;
-  private static final int BATCH_BYTES = 256 * 1024;
-  private static final long PULL_NANOS = TimeUnit.MINUTES.toNanos(5);
+  /** The keys that wait for one change set. Anti-entropy sends any further ones again. */
+  private static final int MAX_PARTS = 1000;
 
-  /** Rejected versions are fetched again after this time, because the rules may have changed. */
-  private static final long REJECTED_NANOS = TimeUnit.MINUTES.toNanos(10);
-
-  private static final int MAX_REJECTED = 10_000;
-  private static final int MAX_LOGGED = 5;
   private static final long GRACE_MILLIS = 500;
   private static final long CLOSE_MILLIS = 1_500;
 
-  private final Scheduler scheduler;
-  private final Replica replica;
-  private final ConfigIndex index;
+  private final LocalReplica replica;
+  private final CurrentKeys keys;
+  private final Puller puller;
   private final PeerClient client;
   private final BiConsumer<String, String> report;
   private final Logger log;
   private final ScheduledThreadPoolExecutor thread;
   private volatile List<Member> others = List.of();
+  private volatile boolean knowsMembers;
 
   /** Whether the running task is a pull whose peer has responded. */
   private volatile boolean isReceiving;
@@ -115,10 +110,11 @@ public final class PeerFetcher implements AutoCloseable {
   /** The announced versions whose fetch is scheduled or running, by task name. */
   private final Map<String, Announcement> fetches = new ConcurrentHashMap<>();
 
-  /** The last version of each key that this node rejected. Used by the thread config-fetch. */
-  private final Map<String, Version> rejected = new HashMap<>();
+  /** What to do with the keys that have arrived on their own, if their set cannot be fetched. */
+  private final Map<Key, Map<Key, Task>> parts = new ConcurrentHashMap<>();
 
-  private long rejectedSince;
+  /** The last set that could not be fetched, so that its further keys do not wait. */
+  private volatile @Nullable Key splitSet;
 
   /**
    * Creates a fetcher that knows no members yet.
@@ -128,14 +124,14 @@ public final class PeerFetcher implements AutoCloseable {
    */
   PeerFetcher(
       Scheduler scheduler,
-      Replica replica,
-      ConfigIndex index,
+      LocalReplica replica,
+      CurrentKeys keys,
       PeerClient client,
       BiConsumer<String, String> report,
       Logger log) {
-    this.scheduler = scheduler;
     this.replica = replica;
-    this.index = index;
+    this.keys = keys;
+    this.puller = new Puller(scheduler, replica, keys, client, log);
     this.client = client;
     this.report = report;
     this.log = log;
@@ -146,6 +142,8 @@ public final class PeerFetcher implements AutoCloseable {
             new ThreadPoolExecutor.DiscardPolicy()); // Tasks are only discarded after close().
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     replica.useFetches(fetches.values());
+    replica.useSetFetcher(
+        (set, part, origin) -> fetchSetOf(part.key(), set, "", () -> applyPart(part, origin)));
   }
 
   /**
@@ -160,6 +158,7 @@ public final class PeerFetcher implements AutoCloseable {
             .filter(m -> m.status() == MemberStatus.ALIVE)
             .filter(m -> !m.name().equals(agentName) || !m.tag(TAG).equals(ownTag))
             .toList();
+    knowsMembers = true;
     for (Member member : others) {
       InetSocketAddress address = address(member);
       // Only nodes that use the legacy format put their address into the tag.
@@ -198,7 +197,7 @@ public final class PeerFetcher implements AutoCloseable {
         delayMillis(),
         () -> {
           try {
-            pullNow(product, node, hasAll -> {});
+            pullNow(product, node, /* mayContinue= */ true, hasAll -> {});
           } catch (PeerException | StoreException | RejectedException e) {
             report.accept(product, String.valueOf(e.getMessage()));
             log.log(Level.WARNING, String.valueOf(e.getMessage()));
@@ -216,7 +215,7 @@ public final class PeerFetcher implements AutoCloseable {
     Task task =
         () -> {
           try {
-            pullNow(product, node, hasAll);
+            pullNow(product, node, /* mayContinue= */ false, hasAll);
           } catch (PeerException | StoreException | RejectedException e) {
             log.log(
                 Level.DEBUG,
@@ -240,8 +239,83 @@ public final class PeerFetcher implements AutoCloseable {
     return reached.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS) || !isReceiving;
   }
 
-  /** Fetches an announced version after a random delay. */
+  /** Records whether a comparison by digest has shown that this node has all versions. */
+  void compared(String product, boolean hasAll) {
+    if (hasAll) {
+      puller.current.add(product);
+    } else {
+      puller.current.remove(product);
+    }
+  }
+
+  /** Records that this node may have missed versions of any product. */
+  void wasCutOff() {
+    puller.current.clear();
+  }
+
+  /** Returns whether the running task is a transfer whose peer has responded. */
+  boolean isReceiving() {
+    return isReceiving;
+  }
+
+  /** Fetches an announced version after a random delay, together with its change set. */
   void fetch(Announcement version) {
+    ChangeSetId set = ChangeSetId.of(version.authorship()).orElse(null);
+    if (set == null || !fetchSetOf(version.key(), set, version.holder(), () -> start(version))) {
+      start(version);
+    }
+  }
+
+  /** Fetches a change set after a random delay. */
+  void fetch(SetAnnouncement set) {
+    Update whole = set.set().asUpdate(set.product());
+    if (canPull(set.holder())) {
+      start(
+          new Announcement(
+              whole.key(), whole.version(), 2, Optional.empty(), set.holder(), Authorship.UNKNOWN));
+    }
+  }
+
+  /**
+   * Fetches the set of a key that has arrived on its own, and returns false if that is impossible.
+   *
+   * @param holder a node that has the set; empty if none is known
+   * @param alone obtains the key if the set cannot be fetched
+   */
+  private boolean fetchSetOf(Key key, ChangeSetId id, String holder, Task alone) {
+    if (!knowsMembers) {
+      return true; // The comparison that follows each start fetches the set.
+    }
+    Key set = id.key(key.product());
+    Optional<String> known =
+        Stream.concat(
+                Stream.of(holder),
+                fetches.values().stream()
+                    .filter(one -> one.key().equals(set))
+                    .map(Announcement::holder))
+            .filter(this::canPull)
+            .findFirst()
+            .or(() -> peersOf(key.product()).stream().map(Member::name).findFirst());
+    if (known.isEmpty() || set.equals(splitSet) || parts.size() >= MAX_PENDING) {
+      return false;
+    }
+    Map<Key, Task> waiting = parts.computeIfAbsent(set, any -> new ConcurrentHashMap<>());
+    if (waiting.size() < MAX_PARTS) {
+      waiting.put(key, alone);
+    }
+    fetch(new SetAnnouncement(key.product(), id, known.get()));
+    return true;
+  }
+
+  private void applyPart(Update part, String origin) throws InterruptedException {
+    try {
+      UpdateResult unused = replica.received(part, origin);
+    } catch (RejectedException | StoreException e) {
+      log.log(Level.WARNING, "cannot apply %s: %s".formatted(part, e.getMessage()));
+    }
+  }
+
+  private void start(Announcement version) {
     String name = version + " " + version.version().sha256();
     // A repeated announcement only replaces the holder for the next attempt.
     if (fetches.put(name, version) == null) {
@@ -260,7 +334,13 @@ public final class PeerFetcher implements AutoCloseable {
           boolean retries = false;
           try {
             Announcement version = fetches.get(name);
-            retries = version != null && fetchNow(version, attempt < FETCH_ATTEMPTS);
+            Optional<ChangeSetId> set =
+                version == null ? Optional.empty() : ChangeSetId.ofKey(version.key().name());
+            retries =
+                version != null
+                    && (set.isPresent()
+                        ? fetchSet(version, set.get(), attempt)
+                        : fetchNow(version, attempt < FETCH_ATTEMPTS));
           } finally {
             if (retries) {
               scheduleFetch(name, attempt + 1, backoff);
@@ -341,8 +421,8 @@ public final class PeerFetcher implements AutoCloseable {
       if (!isMissing(version)) {
         return false;
       }
-      try {
-        fetch(key.product(), List.of(missing), peer);
+      try (Puller.Transfer transfer = transfer(peer, key.product())) {
+        transfer.key(missing);
         problem = "not received from " + peer.name();
       } catch (PeerException | StoreException | RejectedException e) {
         problem = String.valueOf(e.getMessage());
@@ -363,7 +443,7 @@ public final class PeerFetcher implements AutoCloseable {
   }
 
   private boolean isMissing(Announcement version) throws InterruptedException {
-    return !isRejected(version.key().toString(), version.version())
+    return !puller.isRejected(version.key().toString(), version.version())
         && replica.isNewer(version.key(), version.version());
   }
 
@@ -372,125 +452,96 @@ public final class PeerFetcher implements AutoCloseable {
    * that announced it.
    */
   private List<Member> peersWith(Announcement version) {
-    List<Member> peers = new ArrayList<>();
-    List<Member> holder = new ArrayList<>();
-    for (Member member : others) {
-      if (address(member) != null) {
-        if (member.name().equals(version.holder())) {
-          holder.add(member);
-        } else if (NameRules.names(member.tag("products")).contains(version.key().product())) {
-          peers.add(member);
-        }
-      }
+    List<Member> peers = new ArrayList<>(peersOf(version.key().product()));
+    peers.removeIf(peer -> peer.name().equals(version.holder()));
+    peers.subList(Math.min(2, peers.size()), peers.size()).clear();
+    if (canPull(version.holder())) {
+      peers.add(member(version.holder()));
     }
+    return peers;
+  }
+
+  /** Returns the nodes of a product that have a peer port, in random order. */
+  private List<Member> peersOf(String product) {
+    List<Member> peers = new ArrayList<>(others);
+    peers.removeIf(
+        peer -> address(peer) == null || !NameRules.names(peer.tag("products")).contains(product));
     Collections.shuffle(peers);
-    holder.addAll(0, peers.subList(0, Math.min(2, peers.size())));
-    return holder;
+    return peers;
   }
 
-  private void pullNow(String product, String node, Consumer<Boolean> hasAll)
+  private Puller.Transfer transfer(Member peer, String product) {
+    return puller.from(peer.name(), Objects.requireNonNull(address(peer)), product);
+  }
+
+  /** Fetches a change set, and returns whether to try again. */
+  private boolean fetchSet(Announcement announced, ChangeSetId set, int attempt)
       throws InterruptedException {
-    Member peer = member(node);
-    InetSocketAddress address = peer == null ? null : address(peer);
-    if (peer == null || address == null) {
-      return;
-    }
-    long start = scheduler.nanoTime();
-    int fetched = 0;
-    int compared = 0;
-    List<RemoteKey> page = client.keys(address, product, "");
-
-    while (!page.isEmpty() && compared < MAX_KEYS && scheduler.nanoTime() - start < PULL_NANOS) {
-      isReceiving = true;
-      hasAll.accept(false);
-      compared += page.size();
-      fetched += fetchNewer(product, page, peer);
-      page = client.keys(address, product, page.get(page.size() - 1).name());
-    }
-    hasAll.accept(page.isEmpty());
-    report.accept(product, "");
-    log.log(
-        fetched > 0 ? Level.INFO : Level.DEBUG,
-        product + " compared with " + node + ": " + compared + " keys, " + fetched + " fetched");
-  }
-
-  /** Fetches those of the keys that are newer, and returns their number. */
-  private int fetchNewer(String product, List<RemoteKey> keys, Member peer)
-      throws InterruptedException {
-    int fetched = 0;
-    List<RemoteKey> batch = new ArrayList<>();
-    long bytes = 0;
-    for (RemoteKey key : keys) {
-      Optional<Entry> mine =
-          Optional.ofNullable(index.keys(product).get(key.name())).flatMap(KeyState::newest);
-      if ((mine.isPresent() && !key.replaces(mine.get()))
-          || isRejected(product + "/" + key.name(), key.revision())
-          || isRejected(product + "/" + key.name() + " from " + peer.name(), key.revision())) {
-        continue;
-      }
-      if (batch.size() == BATCH_KEYS || (bytes > 0 && bytes + key.size() > BATCH_BYTES)) {
-        fetched += fetch(product, batch, peer);
-        batch = new ArrayList<>();
-        bytes = 0;
-      }
-      batch.add(key);
-      bytes += key.size();
-    }
-    return batch.isEmpty() ? fetched : fetched + fetch(product, batch, peer);
-  }
-
-  /** Fetches the newest versions of some keys, stores them, and returns their number. */
-  private int fetch(String product, List<RemoteKey> keys, Member peer) throws InterruptedException {
-    InetSocketAddress address = Objects.requireNonNull(address(peer));
-    int problems = 0;
+    String product = announced.key().product();
+    RuntimeException failure = null;
     try {
-      List<Update> updates = client.updates(address, product, keys);
-      for (Map.Entry<Update, UpdateResult> each :
-          replica.applyAll(updates, "peer " + peer.name()).entrySet()) {
-        Update update = each.getKey();
-        UpdateResult result = each.getValue();
-        if (result.result() == UpdateResult.Result.REJECTED) {
-          // After a rotation, another peer may have a trusted signature for the same version.
-          boolean isTrusted =
-              replica.trust().accepts(update.key(), update.version(), update.signature());
-          reject(update.key() + (isTrusted ? "" : " from " + peer.name()), update.version());
-        }
-        if (result.isError() && problems++ < MAX_LOGGED) {
-          log.log(
-              Level.WARNING,
-              "cannot apply %s from peer %s: %s"
-                  .formatted(update, peer.name(), result.notice().orElse("")));
-        }
+      if (keys.names(product, set).size() < set.size()) {
+        transferSet(announced, set);
       }
-      return updates.size();
-    } catch (OutOfMemoryError | StackOverflowError e) {
-      OutOfMemory.record(e);
-      // Large contents are fetched on their own, so rejecting the whole batch rarely affects other
-      // keys.
-      for (RemoteKey key : keys) {
-        reject(product + "/" + key.name(), key.revision());
+    } catch (PeerException | StoreException | RejectedException e) {
+      failure = e;
+      if (attempt < (PeerClient.suggestsOverload(e) ? FETCH_ATTEMPTS : 2)) {
+        log.log(Level.DEBUG, e.getMessage() + "; retrying");
+        return true;
       }
+      report.accept(product, String.valueOf(e.getMessage()));
+      log.log(Level.WARNING, String.valueOf(e.getMessage()));
+    }
+    Map<Key, Task> waiting = Objects.requireNonNullElse(parts.remove(announced.key()), Map.of());
+    if (failure != null && !waiting.isEmpty()) {
+      splitSet = announced.key();
       log.log(
           Level.WARNING,
-          "reading %s/%s from peer %s needs too much memory; make the value smaller"
-              .formatted(product, keys.get(0).name(), peer.name()));
-      return 0;
+          ChangeSet.split(set + " of " + product, "this node cannot fetch it from a peer port"));
     }
+    // After a success, these versions are stored, or newer than the peer's.
+    for (Task alone : waiting.values()) {
+      alone.run();
+    }
+    return false;
   }
 
-  private boolean isRejected(String name, Version revision) {
-    if (scheduler.nanoTime() - rejectedSince > REJECTED_NANOS) {
-      rejected.clear();
+  /**
+   * Tries the peers in order. If later versions have replaced some keys of the set, the nodes no
+   * longer have it. A comparison with the last peer then yields the rest of the set with these.
+   */
+  private void transferSet(Announcement announced, ChangeSetId set) throws InterruptedException {
+    String product = announced.key().product();
+    PeerException failure = new PeerException("no node with a peer port has " + set, null);
+    for (Member peer : peersWith(announced)) {
+      try (Puller.Transfer transfer = transfer(peer, product)) {
+        transfer.set(set, () -> isReceiving = true);
+        return;
+      } catch (PeerException e) {
+        failure = e;
+      }
     }
-    return revision.equals(rejected.get(name));
+    if (PeerClient.suggestsOverload(failure) || !canPull(announced.holder())) {
+      throw failure;
+    }
+    pullNow(product, announced.holder(), /* mayContinue= */ false, hasAll -> {});
   }
 
-  private void reject(String name, Version revision) {
-    if (rejected.isEmpty() || rejected.size() >= MAX_REJECTED) {
-      rejected.clear();
-      rejectedSince = scheduler.nanoTime();
+  private void pullNow(String product, String node, boolean mayContinue, Consumer<Boolean> hasAll)
+      throws InterruptedException {
+    Member peer = member(node);
+    if (peer == null || address(peer) == null) {
+      return;
     }
-    rejected.put(name, revision);
+    try (Puller.Transfer transfer = transfer(peer, product)) {
+      transfer.all(
+          mayContinue,
+          isComplete -> {
+            isReceiving = !isComplete;
+            hasAll.accept(isComplete);
+          });
+    }
+    report.accept(product, "");
   }
 
   /** Cancels pending work. Waits at most 2 s. */

@@ -1,6 +1,5 @@
 package io.github.serfhandler.config.sync;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.http.HttpServer;
 import java.io.IOException;
@@ -12,18 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The listener of a {@link PeerServer}. It stays open while a reload replaces that server, and
- * requests wait meanwhile. The {@link SocketStore} keeps it open during a restart. Thread-safe.
+ * requests wait meanwhile. The {@link SocketStore} keeps it open during a restart. Confined to the
+ * thread that starts, reloads and stops the daemon.
  */
 public final class PeerPort {
   private final SocketStore sockets;
 
-  @GuardedBy("this")
   private @Nullable HttpServer http;
-
-  @GuardedBy("this")
   private boolean isUsed;
-
-  @GuardedBy("this")
   private CompletableFuture<@Nullable Void> resumption = CompletableFuture.completedFuture(null);
 
   public PeerPort(SocketStore sockets) {
@@ -31,7 +26,7 @@ public final class PeerPort {
   }
 
   /** Returns a listening server without routes, which the caller must {@link #release}. */
-  synchronized HttpServer open(HttpServer.Options options, Logger log) throws IOException {
+  HttpServer open(HttpServer.Options options, Logger log) throws IOException {
     HttpServer server = http == null ? new HttpServer(options, log) : http;
     http = server;
     server.use(sockets);
@@ -42,7 +37,7 @@ public final class PeerPort {
   }
 
   /** Closes the port, unless it is suspended. */
-  synchronized void release() {
+  void release() {
     isUsed = false;
     if (http != null && resumption.isDone()) {
       http.close();
@@ -54,12 +49,12 @@ public final class PeerPort {
   }
 
   /** Keeps the port open without a server, and lets requests wait until {@link #resume}. */
-  public synchronized void suspend() {
+  public void suspend() {
     resumption = resumption.isDone() ? new CompletableFuture<>() : resumption;
   }
 
   /** Serves the waiting requests, or closes the port if no new server uses it. */
-  public synchronized void resume() {
+  public void resume() {
     resumption.complete(null);
     if (!isUsed) {
       release();

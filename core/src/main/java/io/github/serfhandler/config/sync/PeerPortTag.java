@@ -35,7 +35,7 @@ public final class PeerPortTag {
   private boolean hasWaited;
   private boolean hasCheckedAddress;
   private boolean isShown;
-  private final Tracked<String> problem = new Tracked<>("");
+  final Tracked<String> problem = new Tracked<>("");
 
   PeerPortTag(SerfClient client, BooleanSupplier isSetWithServices, long now, Logger log) {
     this.client = client;

@@ -2,13 +2,16 @@ package io.github.serfhandler.config.sync;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.ChangeSet;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.legacy.LegacyPeerFormat;
@@ -18,17 +21,22 @@ import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.schedule.Scheduler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.ref.SoftReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.HashSet;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -46,23 +54,30 @@ final class PeerServer implements AutoCloseable {
   private static final int MAX_REQUEST_BYTES = 64 * 1024;
   private static final int MAX_KEYS = 1000;
   private static final int MAX_LOGGED_CLIENTS = 64;
+  private static final Duration REPORT_INTERVAL = Duration.ofMinutes(5);
 
   private final Scheduler scheduler;
   private final MessageCipher cipher;
   private final MessageCipher legacyCipher;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final ConfigIndex index;
+  private final CurrentKeys current;
   private final Logger log;
   private final PeerPort port;
   private final HttpServer http;
   private final InetSocketAddress address;
   private final RejectionLimiter rejections = new RejectionLimiter();
 
-  @GuardedBy("this")
-  private final Set<InetAddress> rejectedClients = new HashSet<>();
+  private final Set<InetAddress> rejectedClients = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
   private String lastProblem = "";
+
+  @GuardedBy("this")
+  private long nextReport;
+
+  /** The last page of a change set that was sent, because all nodes request the same one. */
+  private volatile SoftReference<@Nullable Page> lastPage = new SoftReference<>(null);
 
   /**
    * Opens the port.
@@ -75,14 +90,17 @@ final class PeerServer implements AutoCloseable {
       PeerPort port,
       InetSocketAddress address,
       PeerSecret secret,
-      Replica replica,
+      LocalReplica replica,
       ConfigIndex index,
+      CurrentKeys current,
       Logger log) {
     this.scheduler = scheduler;
+    this.nextReport = scheduler.nanoTime();
     this.cipher = new MessageCipher(secret);
     this.legacyCipher = LegacyPeerFormat.cipher(secret);
     this.replica = replica;
     this.index = index;
+    this.current = current;
     this.log = log;
     this.port = port;
     try {
@@ -143,7 +161,7 @@ final class PeerServer implements AutoCloseable {
             request, in -> reply(in, this::writeLegacyReply, LegacyPeerFormat::error));
   }
 
-  private synchronized void logRejected(InetAddress client) {
+  private void logRejected(InetAddress client) {
     if (rejectedClients.size() < MAX_LOGGED_CLIENTS && rejectedClients.add(client)) {
       log.log(
           Level.WARNING,
@@ -151,6 +169,9 @@ final class PeerServer implements AutoCloseable {
               .formatted(client.getHostAddress()));
     }
   }
+
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  private record Page(JsonValue request, byte[] bytes) {}
 
   /** Writes the response to a request. */
   private interface ReplyWriter {
@@ -200,10 +221,51 @@ final class PeerServer implements AutoCloseable {
     if (offered.isPresent()) {
       writeOffered(out, product, offered.get());
     } else if (keys.isPresent()) {
-      writeUpdates(out, product, keys.get());
+      boolean hasSet = writeUpdates(out, product, Json.texts(keys.get()));
+      if (hasSet && keys.get().asArray().size() > 1 && request.member(PeerClient.WHOLE).isEmpty()) {
+        reportOlderNode(product);
+      }
     } else {
-      writeKeys(out, product, request.required("after").asText());
+      out.writeBytes(replica.store().barrier().read(() -> page(product, request)));
     }
+  }
+
+  private synchronized void reportOlderNode(String product) {
+    if (scheduler.nanoTime() - nextReport >= 0) {
+      nextReport = scheduler.nanoTime() + REPORT_INTERVAL.toNanos();
+      log.log(
+          Level.WARNING,
+          ChangeSet.split("a change set of " + product, "a node runs an older serf-handler"));
+    }
+  }
+
+  /** Returns a page of a change set, or of the list of keys. */
+  private byte[] page(String product, JsonValue request) throws InterruptedException {
+    if (!index.hasRead(product)) {
+      // An empty list would claim that there are no keys.
+      throw new PeerException("the peer is still reading its configuration", null);
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    JsonValue wanted = request.member("set").orElse(null);
+    if (wanted == null) {
+      long recent = Math.min(Json.number(request, PeerClient.RECENT), Integer.MAX_VALUE);
+      Instant now = Instant.ofEpochSecond(scheduler.clock().millis() / 1000);
+      String since = recent > 0 ? now.minusSeconds(recent).toString() : "";
+      writeKeys(out, product, request.required("after").asText(), since);
+      return out.toByteArray();
+    }
+    ChangeSetId set = ChangeSetId.ofKey(wanted.required("key").asText()).orElse(null);
+    List<String> names = set == null ? List.of() : current.names(product, set);
+    if (set != null && names.size() == set.size()) {
+      Page last = lastPage.get();
+      if (last != null && last.request.equals(request)) {
+        return last.bytes;
+      }
+      String after = wanted.required("after").asText();
+      writeUpdates(out, product, names.stream().filter(name -> name.compareTo(after) > 0).toList());
+      lastPage = new SoftReference<>(new Page(request, out.toByteArray()));
+    }
+    return out.toByteArray();
   }
 
   private void writeLegacyReply(JsonValue request, ByteArrayOutputStream out)
@@ -223,18 +285,16 @@ final class PeerServer implements AutoCloseable {
     return (JsonObject.builder().put("error", message).build().compact() + "\n").getBytes(UTF_8);
   }
 
-  private void writeKeys(ByteArrayOutputStream out, String product, String after) {
-    if (!index.hasRead(product)) { // An empty list would claim that there are no keys.
-      throw new PeerException("the peer is still reading its configuration", null);
-    }
+  private void writeKeys(ByteArrayOutputStream out, String product, String after, String since)
+      throws InterruptedException {
     int count = 0;
     // No name contains the NUL character, so this starts at the first name after the given one.
-    for (Map.Entry<String, KeyState> key : index.keys(product).tailMap(after + '\0').entrySet()) {
+    for (Map.Entry<String, KeyState> key : current.of(product).tailMap(after + '\0').entrySet()) {
       if (count == MAX_KEYS) {
         return;
       }
       Optional<Entry> newest = key.getValue().newest();
-      if (newest.isPresent()) {
+      if (newest.isPresent() && newest.get().time().compareTo(since) >= 0) {
         Version version = newest.get().version();
         JsonObject.Builder line =
             JsonObject.builder()
@@ -251,15 +311,17 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  private void writeUpdates(ByteArrayOutputStream out, String product, JsonValue keys)
+  /** Writes as many of the newest versions as fit, and returns whether one belongs to a set. */
+  @CanIgnoreReturnValue
+  private boolean writeUpdates(ByteArrayOutputStream out, String product, List<String> names)
       throws InterruptedException {
-    for (JsonValue key : keys.asArray()) {
-      String name = key.asText();
+    boolean hasSet = false;
+    for (String name : names) {
       Optional<Entry> entry =
           Optional.ofNullable(index.keys(product).get(name)).flatMap(KeyState::newest);
       int size = entry.isPresent() ? entry.get().size() : 0;
       if (out.size() > 0 && out.size() + size > Update.MAX_FILE_BYTES) {
-        return; // The client requests the others again.
+        break; // The client requests the others again.
       }
       // Read from the store, because the index may not yet have what a command has just stored and
       // announced.
@@ -267,8 +329,10 @@ final class PeerServer implements AutoCloseable {
           NameRules.isLegal(name) ? replica.newest(new Key(product, name)) : Optional.empty();
       if (newest.isPresent()) {
         writeUpdate(out, newest.get());
+        hasSet |= ChangeSetId.of(newest.get().authorship()).isPresent();
       }
     }
+    return hasSet;
   }
 
   private void writeOffered(ByteArrayOutputStream out, String product, JsonValue wanted)

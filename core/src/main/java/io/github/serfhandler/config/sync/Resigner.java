@@ -172,11 +172,10 @@ public final class Resigner {
         if (!failures.containsKey(name)) {
           results.put(
               name,
-              threads.submit(
-                  () -> {
-                    task.run(index, name, nodes.get(index).getValue());
-                    return name;
-                  }));
+              threads.submit(() -> {
+                task.run(index, name, nodes.get(index).getValue());
+                return name;
+              }));
         }
       }
       int done = 0;

@@ -2,9 +2,9 @@ package io.github.serfhandler.config.sync;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.StoredSignatures;
 import io.github.serfhandler.config.StoredSignatures.Signed;
 import io.github.serfhandler.config.Version;
@@ -134,7 +134,10 @@ public final class SignatureExchange {
    * @param isReady whether the replica knows its products; until then, it would list nothing
    */
   public static PeerRoute route(
-      PeerSecret secret, Replica replica, Optional<PublicKey> signer, BooleanSupplier isReady) {
+      PeerSecret secret,
+      LocalReplica replica,
+      Optional<PublicKey> signer,
+      BooleanSupplier isReady) {
     MessageCipher cipher = new MessageCipher(secret);
     Object responding = new Object();
     return (request, client) ->
@@ -152,7 +155,7 @@ public final class SignatureExchange {
   }
 
   private static JsonObject.Builder respond(
-      byte[] content, Replica replica, Optional<PublicKey> signer) {
+      byte[] content, LocalReplica replica, Optional<PublicKey> signer) {
     StoredSignatures stored = new StoredSignatures(replica);
     JsonObject.Builder reply = JsonObject.builder();
     try {

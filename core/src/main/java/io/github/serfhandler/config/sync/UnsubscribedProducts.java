@@ -3,7 +3,7 @@ package io.github.serfhandler.config.sync;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -36,7 +36,7 @@ final class UnsubscribedProducts {
 
   private static final String NAME = "subscribed.json";
 
-  private final ConfigStore store;
+  private final LocalStore store;
   private final StateFile file;
   private final Logger log;
   private final Map<String, Long> missingSince = new HashMap<>();
@@ -44,7 +44,7 @@ final class UnsubscribedProducts {
   /** The products that are subscribed, or were left but have not been removed yet. */
   private final Set<String> held = new TreeSet<>();
 
-  UnsubscribedProducts(ConfigStore store, FileStore files, Path confDir, Logger log) {
+  UnsubscribedProducts(LocalStore store, FileStore files, Path confDir, Logger log) {
     this.store = store;
     this.file = new StateFile(files, confDir, NAME, log);
     this.log = log;
@@ -97,11 +97,10 @@ final class UnsubscribedProducts {
 
   private static boolean hasOtherNode(String product, Snapshot snapshot) {
     return snapshot.catalog().nodes().stream()
-        .anyMatch(
-            node ->
-                node.status() == MemberStatus.ALIVE
-                    && node.products().contains(product)
-                    && !node.name().equals(snapshot.self()));
+        .anyMatch(node ->
+            node.status() == MemberStatus.ALIVE
+                && node.products().contains(product)
+                && !node.name().equals(snapshot.self()));
   }
 
   private void remove(String product) throws InterruptedException {

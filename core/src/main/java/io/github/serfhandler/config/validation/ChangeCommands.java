@@ -1,7 +1,10 @@
 package io.github.serfhandler.config.validation;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyChange;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.exec.Program;
@@ -34,9 +37,10 @@ import java.util.stream.Collectors;
  * {@link #changed} never blocks.
  *
  * <p>Rules with the same command share one run. Pending changes are saved in {@code
- * pending-commands.json} and delivered after a restart.
+ * pending-commands.json} and delivered after a restart, as are those that {@link NoticedKeys}
+ * reveals.
  */
-public final class ChangeCommands implements Replica.Listener, AutoCloseable {
+public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
   /** The name of the file in {@link StateFile#FOLDER} that lists the commands that fail. */
   public static final String STATUS_FILE = "commands.json";
 
@@ -52,6 +56,8 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   private final Path confDir;
   private final StateFile pendingFile;
   private final StateFile statusFile;
+  private final StateFile noticedFile;
+  private final NoticedKeys noticed;
 
   /**
    * The last reported version of each key, used to ignore duplicate reports from different threads.
@@ -81,6 +87,11 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       }
     }
     commands.addAll(byProgram.values());
+    this.noticedFile = new StateFile(store, confDir, "noticed-keys.json", log);
+    this.noticed =
+        new NoticedKeys(
+            rules.stream().filter(rule -> rule.run().isPresent()).map(Rule::match).toList(),
+            noticedFile);
     // Without commands, leave the files alone: they may belong to another process.
     if (!commands.isEmpty()) {
       boolean unused =
@@ -108,16 +119,51 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   /** Reports a change. Changes of the same key must be reported in order. */
   @Override
   public void changed(Key key, Version version, String order) {
-    Reported now = new Reported(version, order);
-    if (commands.isEmpty() || now.equals(reported.put(key, now))) {
-      return;
+    changedTogether(List.of(new KeyChange(key, version, order, false, Authorship.UNKNOWN)));
+  }
+
+  /** Reports changes so that no run of a command receives only some of them. */
+  @Override
+  public void changedTogether(List<KeyChange> changes) {
+    List<KeyChange> news = new ArrayList<>();
+    for (KeyChange one : commands.isEmpty() ? List.<KeyChange>of() : changes) {
+      Reported now = new Reported(one.version(), one.order());
+      if (one.isRenewal()) {
+        renewed(one.key(), one.version());
+      } else if (!now.equals(reported.put(one.key(), now))) {
+        news.add(one);
+      }
     }
     for (RuleCommand command : commands) {
-      if (command.matches(key)) {
-        command.add(change(key, version));
+      List<JsonObject> matching =
+          news.stream()
+              .filter(one -> command.matches(one.key()))
+              .map(one -> change(one.key(), one.version()))
+              .toList();
+      if (!matching.isEmpty()) {
+        command.addAll(matching);
         command.signal.run();
       }
     }
+    changes.forEach(one -> noticed.notice(one.key(), one.version()));
+  }
+
+  @Override
+  public void found(String product, Map<String, KeyState> keys) {
+    if (commands.isEmpty()) {
+      return;
+    }
+    List<KeyChange> missed = new ArrayList<>();
+    noticed
+        .missed(product, keys)
+        .forEach((key, version) -> {
+          if (!reported.containsKey(key)) {
+            missed.add(new KeyChange(key, version, "", false, Authorship.UNKNOWN));
+          }
+        });
+    changedTogether(missed);
+    noticed.found(product, keys);
+    save();
   }
 
   /** Records a new version with unchanged content. No command runs. */
@@ -192,6 +238,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
 
   /** Writes the pending changes by rule, or removes the file if there are none. */
   private synchronized void save() {
+    String keys = noticed.text(); // These must not get ahead of the pending changes.
     JsonObject.Builder all = JsonObject.builder();
     for (RuleCommand command : commands) {
       List<JsonObject> changes = command.changes();
@@ -204,6 +251,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       pendingFile.remove();
     } else {
       pendingFile.write(pending.compact() + "\n");
+    }
+    if (pendingFile.isWritten()) {
+      noticedFile.write(keys);
     }
   }
 
@@ -291,6 +341,10 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
 
     boolean matches(Key key) {
       return rules.values().stream().anyMatch(rule -> rule.match().matches(key));
+    }
+
+    synchronized void addAll(List<JsonObject> changes) {
+      changes.forEach(this::add);
     }
 
     synchronized void add(JsonObject change) {

@@ -1,5 +1,6 @@
 package io.github.serfhandler.config.validation;
 
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
@@ -16,9 +17,12 @@ import io.github.serfhandler.problem.OutOfMemory;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Validates configuration content against rules. All matching rules apply in order, each with its
@@ -127,6 +131,29 @@ public final class Rules implements UpdateValidator {
       }
     }
     return false;
+  }
+
+  /**
+   * Returns the key with which a publisher asks the nodes about a product. It stands for an empty
+   * change set, whose name is a hash of the rules that decide on the product's rolling updates.
+   */
+  public Key probe(String product) {
+    String text =
+        rollingRules(product)
+            .map(rule -> rule.match() + "=" + rule.rolling().orElseThrow())
+            .collect(Collectors.joining("\n"));
+    return new ChangeSetId(HexFormat.of().toHexDigits(text.hashCode()), 0).key(product);
+  }
+
+  /** Returns whether these rules may require a rolling update that those of a probe do not. */
+  public boolean mayRequireMore(Key probe) {
+    return rollingRules(probe.product()).anyMatch(rule -> rule.rolling().orElseThrow())
+        && !probe.equals(probe(probe.product()));
+  }
+
+  private Stream<Rule> rollingRules(String product) {
+    return rules.stream()
+        .filter(rule -> rule.rolling().isPresent() && rule.match().matchesProduct(product));
   }
 
   private Optional<String> violation(Rule rule, JsonObject content) throws InterruptedException {

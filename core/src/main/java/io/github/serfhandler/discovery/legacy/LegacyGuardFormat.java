@@ -120,10 +120,9 @@ public final class LegacyGuardFormat {
     String node =
         ESCAPE
             .matcher(field[1])
-            .replaceAll(
-                found ->
-                    Matcher.quoteReplacement(
-                        Character.toString(HexFormat.fromHexDigits(found.group(1)))));
+            .replaceAll(found ->
+                Matcher.quoteReplacement(
+                    Character.toString(HexFormat.fromHexDigits(found.group(1)))));
     int port = Integer.parseInt(field[3]);
     try {
       InetAddress addr = InetAddress.getByAddress(HexFormat.of().parseHex(field[2]));

@@ -9,6 +9,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.Originals;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.RetrySchedule;
 import io.github.serfhandler.schedule.Scheduler;
@@ -20,6 +21,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -224,8 +226,7 @@ final class FileGroup {
     long now = context.now();
     long wait =
         Math.min(
-            context.groups.isPaused(this) ? WorkerThread.NEVER : updates.remaining(now),
-            command == null ? WorkerThread.NEVER : command.remaining());
+            updates.remaining(now), command == null ? WorkerThread.NEVER : command.remaining());
     for (LiveProgram program : programs) {
       wait = Math.min(wait, program.remaining(now));
     }
@@ -258,7 +259,7 @@ final class FileGroup {
   private boolean updateFiles() throws InterruptedException {
     Snapshot snapshot = wanted;
     long begin = context.now();
-    if (snapshot == null || context.groups.isPaused(this) || !updates.poll(begin)) {
+    if (snapshot == null || !updates.poll(begin)) {
       return false;
     }
     // Only large files use the pool, which may mean waiting.
@@ -482,15 +483,25 @@ final class FileGroup {
         : Progress.inProgress("updating " + this);
   }
 
-  /** Returns the progress in applying the latest change of a key. */
-  Progress progress(String key) {
+  /** Returns the progress in applying the latest changes of some keys. */
+  Progress progress(Collection<String> keys) {
     Progress all = Progress.DONE;
+    boolean isShown = false;
+    boolean isUpdating = false;
     for (GroupFile file : files) {
-      if (file.dependsOn(key)) {
-        all = all.and(file.progress());
+      if (keys.stream().anyMatch(file::dependsOn)) {
+        Progress own = file.progress();
+        boolean isRetrying = own.hasFailed() ? file.isUpdating() : !own.isDone();
+        all = all.and(isRetrying ? own : own.asFinal());
+        isShown = true;
+        isUpdating |= isRetrying;
       }
     }
-    return command == null ? all : all.and(command.progress(key, dependsOn(key)));
+    if (command == null) {
+      return all;
+    }
+    Progress ofCommand = command.progress(keys, isShown);
+    return all.and(!isUpdating && command.keepsFailing() ? ofCommand.asFinal() : ofCommand);
   }
 
   /**
@@ -519,6 +530,10 @@ final class FileGroup {
   /** Returns the state after the last step. */
   GroupStatus status() {
     return isHanging.get() ? status.get().hanging() : status.get();
+  }
+
+  Input statusChanges() {
+    return Input.anyOf(isHanging, status);
   }
 
   /**

@@ -1,8 +1,14 @@
 package io.github.serfhandler.files.managed;
 
+import io.github.serfhandler.files.FileTransaction;
 import io.github.serfhandler.schedule.Scheduler;
+import io.github.serfhandler.util.FileFingerprint;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -36,7 +42,9 @@ final class FileGroups {
   private volatile @Nullable Long heldUntil;
 
   private volatile boolean isFinishing;
-  private volatile boolean isPaused;
+
+  /** The last {@link FileTransaction#state} that all files reflect, by {@code PRODUCT/}. */
+  private final Map<String, FileFingerprint> appliedSets = new ConcurrentHashMap<>();
 
   /** The total number of steps that all groups have completed. */
   private final AtomicLong steps = new AtomicLong();
@@ -113,29 +121,34 @@ final class FileGroups {
   }
 
   /**
-   * Records whether a key is being distributed by a rolling update; see {@link
+   * Records whether keys are being distributed by a rolling update; see {@link
    * ManagedFiles#setRolling}.
    */
-  void setRolling(String key, boolean takes) {
-    boolean unused = takes ? rollingKeys.add(key) : rollingKeys.remove(key);
+  void setRolling(Collection<String> keys, boolean takes) {
+    boolean unused = takes ? rollingKeys.addAll(keys) : rollingKeys.removeAll(Set.copyOf(keys));
   }
 
-  /** See {@link ManagedFiles#setPaused}. */
-  void setPaused(boolean pauses) {
-    isPaused = pauses;
-    if (!pauses) {
-      all.forEach(FileGroup::requestRecheck);
+  /**
+   * Returns whether a change set has reached only some files of the products of some keys. A file
+   * whose disk hangs is not waited for.
+   */
+  boolean isPartlyApplied(Set<String> keys, Path confDir) {
+    if (keys.isEmpty()) {
+      return false;
     }
-  }
-
-  /** Returns whether the files of a group must wait for the remaining keys of a change set. */
-  boolean isPaused(FileGroup group) {
-    return isPaused && rollingKeys.stream().anyMatch(group::dependsOn);
-  }
-
-  /** Returns whether a rolling update of one of the keys has not reached all its files yet. */
-  boolean isPartlyApplied(Set<String> keys) {
-    return isAnyRolling(keys) && (isPaused || areUpdating(rollingKeys));
+    FileFingerprint state = FileTransaction.state(confDir);
+    Set<String> products = new HashSet<>();
+    keys.forEach(key -> products.add(key.substring(0, key.indexOf('/') + 1)));
+    products.removeIf(product -> !state.exists() || state.equals(appliedSets.get(product)));
+    if (FileTransaction.isIncomplete(state)
+        || all.stream()
+            .flatMap(group -> group.files().stream())
+            .filter(file -> products.stream().anyMatch(file::dependsOnPrefix))
+            .anyMatch(file -> file.isUpdating() && !file.isHanging())) {
+      return true;
+    }
+    products.forEach(product -> appliedSets.put(product, state));
+    return false;
   }
 
   /** Returns whether any of the keys is being distributed by a rolling update. */
@@ -179,7 +192,7 @@ final class FileGroups {
     while (true) {
       long seen = steps.get();
       // Called without the lock, because it may block on disk I/O.
-      Progress progress = progress(key);
+      Progress progress = progress(List.of(key));
       if (progress.isDone() || !awaitStep(seen, end)) {
         return progress;
       }
@@ -199,8 +212,8 @@ final class FileGroups {
     return left > 0;
   }
 
-  /** Returns the progress of all groups in applying the latest change of a key. */
-  Progress progress(String key) {
-    return all.stream().map(group -> group.progress(key)).reduce(Progress.DONE, Progress::and);
+  /** Returns the progress of all groups in applying the latest changes of some keys. */
+  Progress progress(Collection<String> keys) {
+    return all.stream().map(group -> group.progress(keys)).reduce(Progress.DONE, Progress::and);
   }
 }

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A burst of changes is coalesced into one run. Restart commands keep a minimum interval
  *       between runs.
- *   <li>Files that depend on the same configuration are updated before the command runs. In a
- *       rolling update, so are the files of all keys that change together.
+ *   <li>Files that depend on the same configuration are updated before the command runs. After a
+ *       change set, so are the files of all keys that change together.
  *   <li>If such a file cannot be updated, rules are not notified of its keys until it can, but they
  *       are notified of all other keys. The reload of another file does not wait, because it may
  *       also carry membership changes.
@@ -83,6 +85,9 @@ final class GroupCommand {
    * s, and by then it has already stopped the service.
    */
   private static final Duration BETWEEN_RESTARTS = Duration.ofSeconds(3);
+
+  /** The failed runs after which the result of a change is known, so that {@code --wait} ends. */
+  private static final int FINAL_FAILURES = 3;
 
   private final FileGroup.Context context;
   private final WorkerThread worker;
@@ -128,6 +133,7 @@ final class GroupCommand {
 
   private long runs;
   private long failures;
+  private final AtomicInteger failuresSinceChange = new AtomicInteger();
 
   /** The outcome of a run: how the program ended, and the progress reported to waiting callers. */
   private record Run(String result, Progress progress) {}
@@ -187,11 +193,10 @@ final class GroupCommand {
                 Level.INFO,
                 this + " was still pending when serf-handler last stopped; running it now");
       }
-      followUp.onChange(
-          () -> {
-            reported = true;
-            worker.signal();
-          });
+      followUp.onChange(() -> {
+        reported = true;
+        worker.signal();
+      });
     }
   }
 
@@ -215,6 +220,7 @@ final class GroupCommand {
    * @param keys the changed keys that cause the reload, as {@code PRODUCT/KEY}; may be empty
    */
   void request(Set<String> keys) {
+    failuresSinceChange.set(0);
     addRequest(keys);
     schedule.changed(now());
   }
@@ -261,6 +267,7 @@ final class GroupCommand {
     FollowUp.Changes changes = FollowUp.Changes.NONE;
     if (followUp != null) {
       if (reported) {
+        failuresSinceChange.set(0);
         reported = false;
         schedule.changed(now());
       }
@@ -299,7 +306,7 @@ final class GroupCommand {
     waitsForFile =
         groups.areHeld()
             || groups.areUpdating(keys)
-            || groups.isPartlyApplied(keys)
+            || groups.isPartlyApplied(keys, context.ownFolder().resolveSibling(""))
             // Another key of a change set may have arrived since the changes were read.
             || (reported && groups.isAnyRolling(keys))
             || isAwaitingRestartedService(snapshot)
@@ -380,6 +387,7 @@ final class GroupCommand {
       clearIfIdle();
     } else {
       failures++;
+      failuresSinceChange.incrementAndGet();
     }
     if (followUp != null) {
       followUp.ended(changes, problem.text());
@@ -399,7 +407,7 @@ final class GroupCommand {
     ProgramResult result;
     try {
       result =
-          worker.awaitProgram(
+          worker.interruptibly(
               () -> context.runner().run(command, input, GRACE, this::reportLate, meanwhile));
     } finally {
       deadline = null;
@@ -480,6 +488,11 @@ final class GroupCommand {
     return markers.exist();
   }
 
+  /** Returns whether several runs have failed since the last change. Thread-safe. */
+  boolean keepsFailing() {
+    return !reported && failuresSinceChange.get() >= FINAL_FAILURES;
+  }
+
   /** Returns whether the last run failed. Thread-safe. */
   boolean hasFailed() {
     return last.progress.hasFailed();
@@ -494,14 +507,14 @@ final class GroupCommand {
   }
 
   /**
-   * Returns the command's progress in applying the latest change of a key. Thread-safe.
+   * Returns the command's progress in applying the latest changes of some keys. Thread-safe.
    *
-   * @param isShown whether any of the command's files may depend on the key
+   * @param isShown whether any of the command's files may depend on one of them
    */
-  Progress progress(String key, boolean isShown) {
+  Progress progress(Collection<String> keys, boolean isShown) {
     boolean follows =
         (isShown && (markers.exist() || hasFailed()))
-            || (followUp != null && followUp.isPending(key));
+            || (followUp != null && keys.stream().anyMatch(followUp::isPending));
     return follows ? progress() : Progress.DONE;
   }
 

@@ -244,7 +244,7 @@ final class GroupFile extends ManagedFile {
     attempt = new Attempt(context.now(), /* isChecking= */ true);
     try {
       result =
-          worker.awaitProgram(
+          worker.interruptibly(
               () -> context.runner().run(check.withFile(file), ProgramRunner.NO_INPUT));
     } finally {
       beginWrite();
@@ -435,6 +435,12 @@ final class GroupFile extends ManagedFile {
   boolean dependsOn(String key) {
     Set<String> known = keys;
     return known == null || includes(known, key);
+  }
+
+  /** Returns whether the file is known to depend on a key that starts with a prefix. */
+  boolean dependsOnPrefix(String prefix) {
+    Set<String> known = keys;
+    return known != null && known.stream().anyMatch(key -> key.startsWith(prefix));
   }
 
   /** Returns whether a set contains a key, or the wildcard for all keys of its product. */

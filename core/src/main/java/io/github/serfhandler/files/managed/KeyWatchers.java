@@ -1,5 +1,6 @@
 package io.github.serfhandler.files.managed;
 
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -22,11 +23,8 @@ public interface KeyWatchers {
   }
 
   /**
-   * Records whether a key is being distributed by a rolling update; see {@link
+   * Records whether keys are being distributed by a rolling update; see {@link
    * ManagedFiles#setRolling}.
    */
-  default void setRolling(String key, boolean takes) {}
-
-  /** See {@link ManagedFiles#setPaused}. */
-  default void setPaused(boolean isPaused) {}
+  default void setRolling(Collection<String> keys, boolean takes) {}
 }

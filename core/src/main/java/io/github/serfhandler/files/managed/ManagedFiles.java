@@ -15,6 +15,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.FileEvents;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.SharedThreads;
@@ -24,6 +25,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -60,7 +62,10 @@ public final class ManagedFiles implements AutoCloseable {
   /** The minimum time between two reactions to edits, so that two writers of a file cannot loop. */
   private static final Duration EDIT_SPACING = Duration.ofSeconds(3);
 
+  private record Worker(WorkerThread thread, FileGroup group, WorkerThread.Task task) {}
+
   private final SharedThreads threads;
+  private final List<Worker> workers = new ArrayList<>();
   private final FileGroups groups;
   private final System.Logger log;
   private final StateFile statusFile;
@@ -125,16 +130,16 @@ public final class ManagedFiles implements AutoCloseable {
     WorkerThread worker = context.scheduler().worker(Activity.FILES);
     FileGroup group = new FileGroup(specs, followUp, context, worker);
     groups.add(group);
-    threads.add(worker.name() + "-" + group, worker, group::step, log);
+    workers.add(new Worker(worker, group, group::step));
     if (!specs.isEmpty()) {
       WorkerThread watcher = context.scheduler().worker(Activity.EDITS);
       Reactions edits =
           new Reactions(context.scheduler()::nanoTime, FileEvents.SETTLE_TIME, watcher::signal);
       edits.add("edits of managed files", EDIT_SPACING, group::findEdits);
-      threads.add(watcher.name() + "-" + group, watcher, edits::run, log);
+      workers.add(new Worker(watcher, group, edits::run));
     }
     if (group.hasPrograms()) {
-      threads.add(group.follower.name() + "-" + group, group.follower, group::followSnapshots, log);
+      workers.add(new Worker(group.follower, group, group::followSnapshots));
     }
   }
 
@@ -179,7 +184,9 @@ public final class ManagedFiles implements AutoCloseable {
     context.groups().setDrainTime(drainedAt);
     ManagedFiles started = new ManagedFiles(files, followUps, readers, context, confDir, log);
     DiskAccess.forbidUnder(started);
-    started.threads.start();
+    for (Worker one : started.workers) {
+      one.thread.start(started.threads, one.thread.name() + "-" + one.group, one.task, log);
+    }
     return started;
   }
 
@@ -278,21 +285,12 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Records whether a key is being distributed by a rolling update. The commands for such a key run
+   * Records whether keys are being distributed by a rolling update. The commands for such a key run
    * immediately, because waiting for a time slot would delay all later nodes.
    */
-  public void setRolling(String key, boolean takes) {
-    groups.setRolling(key, takes);
-    readers.setRolling(key, takes);
-  }
-
-  /**
-   * Pauses or resumes the files, commands and programs that use the keys of a rolling update, so
-   * that keys which are written one by one take effect together.
-   */
-  public void setPaused(boolean isPaused) {
-    groups.setPaused(isPaused);
-    readers.setPaused(isPaused);
+  public void setRolling(Collection<String> keys, boolean takes) {
+    groups.setRolling(keys, takes);
+    readers.setRolling(keys, takes);
   }
 
   /** Returns the names of the programs that directly watch a key, given as {@code PRODUCT/KEY}. */
@@ -349,10 +347,9 @@ public final class ManagedFiles implements AutoCloseable {
    */
   public boolean areWritten() {
     return groups().stream()
-        .allMatch(
-            group ->
-                group.files().stream().noneMatch(GroupFile::isUpdating)
-                    && (group.progress().stage() != Progress.Stage.UNDER_WAY || !group.isIdle()));
+        .allMatch(group ->
+            group.files().stream().noneMatch(GroupFile::isUpdating)
+                && (group.progress().stage() != Progress.Stage.UNDER_WAY || !group.isIdle()));
   }
 
   /** Returns the instances that the load balancers reading the files cannot reach. */
@@ -373,7 +370,12 @@ public final class ManagedFiles implements AutoCloseable {
 
   /** Returns the progress in applying the latest change of a key, given as {@code PRODUCT/KEY}. */
   public Progress progress(String key) {
-    return groups.progress(key).and(readers.progress(key));
+    return progress(List.of(key));
+  }
+
+  /** Returns the worst progress of some keys. Each file and command is examined only once. */
+  public Progress progress(Collection<String> keys) {
+    return keys.stream().map(readers::progress).reduce(groups.progress(keys), Progress::and);
   }
 
   /**
@@ -413,6 +415,10 @@ public final class ManagedFiles implements AutoCloseable {
   /** Returns a problem for each outdated file, outdated program and failing command. */
   public List<Problem> problems() {
     return groups().stream().flatMap(group -> group.status().problems().stream()).toList();
+  }
+
+  public Input problemChanges() {
+    return Input.anyOf(groups().stream().map(FileGroup::statusChanges).toList());
   }
 
   /**
@@ -472,7 +478,8 @@ public final class ManagedFiles implements AutoCloseable {
       }
       closed = true;
     }
-    threads.close(CLOSE_TIMEOUT);
+    WorkerThread.closeAll(workers.stream().map(Worker::thread).toList(), CLOSE_TIMEOUT);
+    threads.close();
     boolean finishing = groups.isFinishing();
     for (FileGroup group : groups()) {
       String left = group.pendingCommand();

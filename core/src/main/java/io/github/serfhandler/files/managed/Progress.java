@@ -28,7 +28,9 @@ public record Progress(Stage stage, Reason cause) {
     /**
      * A file cannot be updated or a command fails. The work is retried until the cause is fixed.
      */
-    FAILED
+    FAILED,
+    /** The work has failed with the current values, so that retries are unlikely to help. */
+    FINAL
   }
 
   public Progress(Stage stage, String text) {
@@ -67,11 +69,21 @@ public record Progress(Stage stage, Reason cause) {
 
   /** Returns whether the work is blocked or has failed. */
   public boolean isStuck() {
-    return stage == Stage.BLOCKED || stage == Stage.FAILED;
+    return stage == Stage.BLOCKED || hasFailed();
   }
 
   /** Returns whether the last attempt has failed. */
   public boolean hasFailed() {
-    return stage == Stage.FAILED;
+    return stage == Stage.FAILED || isFinal();
+  }
+
+  /** Returns whether waiting for a retry is pointless. */
+  public boolean isFinal() {
+    return stage == Stage.FINAL;
+  }
+
+  /** Returns a failure as a final one, and any other progress unchanged. */
+  Progress asFinal() {
+    return hasFailed() ? new Progress(Stage.FINAL, cause) : this;
   }
 }

@@ -29,10 +29,10 @@ final class WriteConflict {
   /** The number of overwritten edits within one day that triggers a warning. */
   static final int WARNING_THRESHOLD = 3;
 
-  /** The serf-handler commands that keep files up to date. */
   private static final String MAIN_PROGRAM =
       ".*/serf-handler\\.jar|io\\.github\\.serfhandler\\.app\\.Main";
 
+  /** The serf-handler commands that keep files up to date. */
   private static final List<String> DAEMON_COMMANDS = List.of("agent", "render");
 
   private static final int IMMEDIATE_REWRITES = 2;
@@ -110,12 +110,11 @@ final class WriteConflict {
     long self = ProcessHandle.current().pid();
     return ProcessHandle.allProcesses()
         .filter(process -> process.pid() != self)
-        .filter(
-            process -> {
-              List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
-              return arguments.stream().anyMatch(word -> word.matches(MAIN_PROGRAM))
-                  && !Collections.disjoint(arguments, DAEMON_COMMANDS);
-            })
+        .filter(process -> {
+          List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
+          return arguments.stream().anyMatch(word -> word.matches(MAIN_PROGRAM))
+              && !Collections.disjoint(arguments, DAEMON_COMMANDS);
+        })
         .map(ProcessHandle::pid)
         .sorted()
         .toList();

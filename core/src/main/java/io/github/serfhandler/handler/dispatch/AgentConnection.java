@@ -19,6 +19,7 @@ import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.Trigger;
@@ -316,6 +317,10 @@ public final class AgentConnection implements AutoCloseable {
     /** Returns why the event stream is unavailable; empty if it is open. Thread-safe. */
     String problem() {
       return problem.get();
+    }
+
+    Input problemChanges() {
+      return problem;
     }
 
     /** Returns whether the event buffer is empty. */

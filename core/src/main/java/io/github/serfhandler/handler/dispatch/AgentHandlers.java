@@ -15,6 +15,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.publish.ConfigMessage;
@@ -25,7 +26,6 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.BalancedConsumerHandler;
 import io.github.serfhandler.handler.ConfigHandler;
-import io.github.serfhandler.handler.ConsumerHandler;
 import io.github.serfhandler.handler.Handler;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.handler.Messages;
@@ -40,6 +40,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
@@ -113,7 +114,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private final SerfHandlerProxy proxy;
   private final LiveNode node = new LiveNode();
   private final Path confDir;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final EventCounters counters;
   private final AgentConnection.Reader reader;
   private final StateFile statusFile;
@@ -187,7 +188,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       AgentConnection agent,
       SerfHandlerProxy proxy,
       HandlerLimits limits,
-      Replica replica,
+      LocalReplica replica,
       Path confDir,
       FileStore store,
       Logger log) {
@@ -597,6 +598,17 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     return found;
   }
 
+  public Input problemChanges() {
+    List<Input> inputs = new ArrayList<>(List.of(roles, isAgentReachable, reader.problemChanges()));
+    for (HandlerQueue queue : queues.values()) {
+      inputs.add(queue.changes);
+      if (queue.handler() instanceof ConfigCallbacks callbacks) {
+        inputs.add(callbacks.changes);
+      }
+    }
+    return Input.anyOf(inputs);
+  }
+
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
     isAgentReachable.set(false);
@@ -664,14 +676,6 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       stopQueues();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-    for (HandlerQueue queue : queues.values()) {
-      // Without a marker, the next process would not notice that the files have changed.
-      if (queue.handler() instanceof ConsumerHandler handler
-          && queue.isOpen()
-          && !queue.hasProcessed(newest)) {
-        handler.repeatAfterRestart(node);
-      }
     }
     writeFiles(/* last= */ true);
   }
@@ -755,7 +759,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
     @Override
     public Replica replica() {
-      return replica;
+      return replica.facade();
     }
 
     @Override

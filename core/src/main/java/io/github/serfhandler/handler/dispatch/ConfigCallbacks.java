@@ -9,11 +9,12 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -101,7 +102,7 @@ public final class ConfigCallbacks implements Handler {
   private final Callback callback;
 
   /** Fires when a call fails, or work begins. */
-  private final Trigger changes = new Trigger();
+  final Trigger changes = new Trigger();
 
   /** Schedules a {@link #TRIGGER}; null outside the daemon. */
   private volatile @Nullable Runnable signal;
@@ -174,7 +175,7 @@ public final class ConfigCallbacks implements Handler {
    * @param hasRole whether the node has the handler's role
    * @param onChange must call {@link #schedule}
    */
-  synchronized void watch(Replica replica, BooleanSupplier hasRole, Runnable onChange) {
+  synchronized void watch(LocalReplica replica, BooleanSupplier hasRole, Runnable onChange) {
     signal = onChange;
     listed = null;
     isScheduled = false;
@@ -208,7 +209,15 @@ public final class ConfigCallbacks implements Handler {
   }
 
   /** Returns whether the caller must deliver a {@link #TRIGGER}. Does not block. */
-  synchronized boolean schedule(Set<String> products) {
+  boolean schedule(Set<String> products) {
+    boolean isNew = markScheduled(products);
+    if (isNew) {
+      changes.fire();
+    }
+    return isNew;
+  }
+
+  private synchronized boolean markScheduled(Set<String> products) {
     if (isScheduled) {
       return false;
     }
@@ -222,7 +231,6 @@ public final class ConfigCallbacks implements Handler {
       busySince = null;
     } else if (busySince == null) {
       busySince = now;
-      changes.fire();
     }
     return isScheduled;
   }
@@ -235,7 +243,6 @@ public final class ConfigCallbacks implements Handler {
 
   /** Returns the problems of a failing or slow callback. */
   synchronized List<Problem> problems(long now) {
-    changes.track();
     List<Problem> found = new ArrayList<>(0);
     if (!failures.isEmpty()) {
       found.add(
@@ -301,7 +308,7 @@ public final class ConfigCallbacks implements Handler {
         long from = one.getValue();
         // The callback may read the other keys of a change set.
         Optional<Update> update =
-            node.replica().store().readers().read(() -> next(node, key, from, /* retries= */ true));
+            store(node).readers().read(() -> next(node, key, from, /* retries= */ true));
         if (update.isPresent()) {
           if (!isShown(node, update.get())) {
             add(key, Long.MAX_VALUE); // A newer version follows, even if this call fails.
@@ -319,12 +326,7 @@ public final class ConfigCallbacks implements Handler {
   }
 
   private static boolean isShown(LocalNode node, Update update) throws InterruptedException {
-    return node.replica()
-        .store()
-        .state(update.key())
-        .shown()
-        .map(update.version()::equals)
-        .orElse(true);
+    return store(node).state(update.key()).shown().map(update.version()::equals).orElse(true);
   }
 
   /** Makes all keys pending if the products have changed, or if a retry is due. */
@@ -358,12 +360,14 @@ public final class ConfigCallbacks implements Handler {
     }
   }
 
-  private synchronized void failed(String subject, Throwable failure) {
+  private void failed(String subject, Throwable failure) {
     String reason = failure instanceof InterruptedException ? "timed out" : Messages.of(failure);
     String line = subject.isEmpty() ? reason : subject + ": " + reason;
-    failures.put(subject, SafeText.replace(SafeText.shorten(line, MAX_REASON), ' '));
-    if (retryAt == null) {
-      retryAt = System.nanoTime() + backoff.next().toNanos();
+    synchronized (this) {
+      failures.put(subject, SafeText.replace(SafeText.shorten(line, MAX_REASON), ' '));
+      if (retryAt == null) {
+        retryAt = System.nanoTime() + backoff.next().toNanos();
+      }
     }
     changes.fire();
   }
@@ -372,7 +376,7 @@ public final class ConfigCallbacks implements Handler {
   private Set<Key> keys(LocalNode node, Set<String> products) {
     Set<Key> keys = new TreeSet<>();
     for (String product : products) {
-      node.replica().store().names(product).forEach(key -> keys.add(new Key(product, key)));
+      store(node).names(product).forEach(key -> keys.add(new Key(product, key)));
     }
     for (String product : names(folder(node))) {
       names(folder(node).resolve(product)).forEach(key -> keys.add(new Key(product, key)));
@@ -398,7 +402,7 @@ public final class ConfigCallbacks implements Handler {
         || (cursor == null && !node.subscription().products().contains(key.product()))) {
       return Optional.empty();
     }
-    ConfigStore store = node.replica().store();
+    LocalStore store = store(node);
     KeyState state = store.state(key);
     Drift drift = state.drift().orElse(null);
     Version shown = state.shown().orElse(null);
@@ -443,7 +447,7 @@ public final class ConfigCallbacks implements Handler {
     callback.call(
         new ConfigChange(key.product(), key.name(), update.version().number(), update.content()),
         node);
-    node.replica().store().readers().delivered(key, update.version());
+    store(node).readers().delivered(key, update.version());
     write(node, update, SUCCEEDED);
   }
 
@@ -463,6 +467,10 @@ public final class ConfigCallbacks implements Handler {
   private void write(LocalNode node, Update update, String outcome) {
     String line = update.version().number() + " " + update.version().sha256() + " " + outcome;
     WriteResult unused = files(node).write(file(node, update.key()), (line + "\n").getBytes(UTF_8));
+  }
+
+  private static LocalStore store(LocalNode node) {
+    return LocalStore.of(node.replica().store());
   }
 
   private static FileStore files(LocalNode node) {

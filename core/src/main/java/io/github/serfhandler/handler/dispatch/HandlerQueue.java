@@ -70,12 +70,12 @@ final class HandlerQueue {
    */
   record Context(HandlerLimits limits, long maxBytes, LocalNode node, Logger log) {}
 
-  /** A running call; {@code stuck} is guarded by the queue. */
+  /** A running call. */
   private static final class Call {
     final SerfEvent event;
     final Thread thread = Thread.currentThread();
     final Instant begin;
-    boolean stuck;
+    volatile boolean stuck;
 
     Call(SerfEvent event, Instant now) {
       this.event = event;
@@ -86,7 +86,7 @@ final class HandlerQueue {
   private final Scheduler scheduler;
   private final Handler handler;
   private final Context context;
-  private final Trigger changes = new Trigger();
+  final Trigger changes = new Trigger();
   private final Tracked<Boolean> lacksThread = new Tracked<>(false);
 
   /**
@@ -125,14 +125,13 @@ final class HandlerQueue {
   @GuardedBy("this")
   private boolean overflowed;
 
-  @GuardedBy("this")
-  private boolean stopped;
+  private volatile boolean stopped;
 
   @GuardedBy("this")
   private boolean lastWasMemberEvent;
 
-  @GuardedBy("this")
-  private @Nullable Call current;
+  /** The running call. It is written under the lock. */
+  private volatile @Nullable Call current;
 
   @GuardedBy("this")
   private CallHistory calls = CallHistory.EMPTY;
@@ -166,17 +165,6 @@ final class HandlerQueue {
   synchronized long revision() {
     changes.track();
     return revision;
-  }
-
-  @GuardedBy("this")
-  private void changed() {
-    changed(/* isRoutine= */ false);
-  }
-
-  @GuardedBy("this")
-  private void changed(boolean isRoutine) {
-    revision += isRoutine ? 0 : 1;
-    changes.fire();
   }
 
   private Thread newThread(Runnable task) {
@@ -241,26 +229,34 @@ final class HandlerQueue {
    * members.
    */
   void update(Map<String, Member> newest) {
+    boolean opens;
+    boolean hasEvents;
     synchronized (this) {
-      if (!isOpen()) {
-        changed();
-      }
-      if (!members.update(newest)) {
-        return;
-      }
+      opens = !isOpen();
+      revision += opens ? 1 : 0;
+      hasEvents = members.update(newest);
     }
-    start();
+    if (opens) {
+      changes.fire();
+    }
+    if (hasEvents) {
+      start();
+    }
   }
 
   /**
    * Closes the queue because the node has lost the handler's role. Events that are already queued
    * are still delivered. When the queue reopens, the handler receives all members as joined.
    */
-  synchronized void close() {
-    if (isOpen()) {
+  void close() {
+    synchronized (this) {
+      if (!isOpen()) {
+        return;
+      }
       members.forget();
-      changed();
+      revision++;
     }
+    changes.fire();
   }
 
   /** Drops all queued events at shutdown, and returns their number. */
@@ -275,25 +271,30 @@ final class HandlerQueue {
   /** Adds an event. If the queue is full, the oldest are dropped on the calling thread. */
   void add(Delivery delivery) {
     List<Delivery> removed = new ArrayList<>(0);
+    int queued;
+    boolean beginsToOverflow;
     synchronized (this) {
+      queued = waiting.size();
       while (!waiting.isEmpty()
           && (waiting.size() >= context.limits().queue()
               || waitingBytes + delivery.bytes() > context.maxBytes())) {
-        if (!overflowed) {
-          overflowed = true;
-          log(
-              Level.WARNING,
-              " is too slow: %d events are queued for it, and the oldest are dropped (handlers.queue)"
-                  .formatted(waiting.size()));
-        }
         removed.add(next());
         dropped++;
       }
+      beginsToOverflow = !overflowed && !removed.isEmpty();
+      overflowed |= beginsToOverflow;
       waiting.add(delivery);
       added++;
       waitingBytes += delivery.bytes();
-      changed();
+      revision++;
     }
+    if (beginsToOverflow) {
+      log(
+          Level.WARNING,
+          " is too slow: %d events are queued for it, and the oldest are dropped (handlers.queue)"
+              .formatted(queued));
+    }
+    changes.fire();
     start();
     removed.forEach(one -> one.dropped(handler.name()));
   }
@@ -302,7 +303,7 @@ final class HandlerQueue {
   private Delivery next() {
     Delivery next = waiting.remove();
     waitingBytes -= next.bytes();
-    changed();
+    revision++;
     return next;
   }
 
@@ -373,7 +374,7 @@ final class HandlerQueue {
    * Describes the call that has been blocking the handler for more than a second; empty if there is
    * none. The text contains no times, so that it is identical on all nodes with the same fault.
    */
-  synchronized String delay() {
+  String delay() {
     Call call = current;
     if (call == null
         || (!call.stuck
@@ -452,6 +453,7 @@ final class HandlerQueue {
         lastWasMemberEvent = delivery == null;
       }
       if (delivery != null) {
+        changes.fire();
         deliver(delivery);
       } else if (change != null) {
         deliverMembers(change);
@@ -491,19 +493,18 @@ final class HandlerQueue {
     }
     boolean failed = false;
     for (MemberEvent event : events) {
-      synchronized (this) {
-        if (stopped) {
-          return;
-        }
+      if (stopped) {
+        return;
       }
       // Only the last result matters, because each member event retries what failed before.
       failed = call(event, null);
     }
     synchronized (this) {
       members.delivered(change, failed);
-      changed(isBuiltIn());
+      revision += isBuiltIn() ? 0 : 1;
       notifyAll();
     }
+    changes.fire();
   }
 
   /**
@@ -515,8 +516,9 @@ final class HandlerQueue {
     boolean isRoutine = delivery == null && isBuiltIn();
     synchronized (this) {
       current = call;
-      changed(isRoutine);
+      revision += isRoutine ? 0 : 1;
     }
+    changes.fire();
     Duration timeout = handler.timeout().orElse(context.limits().timeout());
     Future<?> deadline = after(timeout, () -> expire(call, timeout));
     HandlerCall result = HandlerCall.run(handler, event, context.node());
@@ -524,12 +526,13 @@ final class HandlerQueue {
     synchronized (this) {
       current = null;
       overflowed &= !waiting.isEmpty();
-      changed(isRoutine && !result.failed() && calls.failedInRow() == 0);
+      revision += isRoutine && !result.failed() && calls.failedInRow() == 0 ? 0 : 1;
       calls = calls.with(result);
       notifyAll();
     }
     // Clear an interrupt that may have arrived just as the call ended.
     unused = Thread.interrupted();
+    changes.fire();
     log(event, result);
     if (delivery != null) {
       delivery.called(handler.name(), result.answer(), result.answersFailure(handler));
@@ -567,7 +570,7 @@ final class HandlerQueue {
   }
 
   /** Interrupts a call at its timeout. */
-  private synchronized void expire(Call call, Duration timeout) {
+  private void expire(Call call, Duration timeout) {
     if (current != call) {
       return;
     }
@@ -575,17 +578,24 @@ final class HandlerQueue {
         Level.WARNING,
         " exceeded its timeout of %d ms (handlers.timeout, or its own) on %s and is being interrupted"
             .formatted(timeout.toMillis(), describe(call.event)));
-    call.thread.interrupt();
+    synchronized (this) {
+      if (current == call) {
+        call.thread.interrupt();
+      }
+    }
     Future<?> unused = after(context.limits().stuckAfter(), () -> markStuck(call));
   }
 
-  private synchronized void markStuck(Call call) {
-    if (current != call) {
-      return;
+  private void markStuck(Call call) {
+    synchronized (this) {
+      if (current != call) {
+        return;
+      }
+      call.stuck = true;
+      revision++;
+      notifyAll();
     }
-    call.stuck = true;
-    changed();
-    notifyAll();
+    changes.fire();
     log(
         Level.ERROR,
         " is stuck: it ignored its interrupt and is still processing "

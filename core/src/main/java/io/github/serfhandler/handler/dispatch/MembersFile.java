@@ -88,13 +88,12 @@ public final class MembersFile {
     known.forEach(
         (name, members) -> handlers.computeIfAbsent(members, m -> new ArrayList<>()).add(name));
     List<JsonObject> states = new ArrayList<>();
-    handlers.forEach(
-        (members, names) ->
-            states.add(
-                JsonObject.builder()
-                    .put("handlers", JsonArray.ofTexts(names))
-                    .put("members", Json.toObject(members, MembersFile::json))
-                    .build()));
+    handlers.forEach((members, names) ->
+        states.add(
+            JsonObject.builder()
+                .put("handlers", JsonArray.ofTexts(names))
+                .put("members", Json.toObject(members, MembersFile::json))
+                .build()));
     file.write(JsonArray.of(states).compact() + "\n");
     if (file.isWritten()) {
       written = known;

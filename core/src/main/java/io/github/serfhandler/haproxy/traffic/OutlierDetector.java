@@ -85,11 +85,10 @@ public final class OutlierDetector {
           && !servesOtherClients
           && isUnlikely(found, peers)
           && IntStream.range(0, 3)
-              .allMatch(
-                  i ->
-                      !peers.third(window, i).equals(RequestCounts.NONE)
-                          && rate.apply(own.third(window, i))
-                              .isFarAbove(peers.third(window, i).withUnanswered()))) {
+              .allMatch(i ->
+                  !peers.third(window, i).equals(RequestCounts.NONE)
+                      && rate.apply(own.third(window, i))
+                          .isFarAbove(peers.third(window, i).withUnanswered()))) {
         return Optional.of(found);
       }
     }

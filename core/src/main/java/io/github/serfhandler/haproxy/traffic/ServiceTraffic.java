@@ -107,13 +107,12 @@ public final class ServiceTraffic {
       Map<Instance, Sample> samples, long unserved, boolean isEjecting, long now) {
     mayEject = isEjecting;
     retain(samples.keySet());
-    samples.forEach(
-        (instance, sample) -> {
-          InstanceTraffic one =
-              instances.computeIfAbsent(instance, first -> new InstanceTraffic(first, now));
-          one.instance = instance;
-          one.record(sample, now);
-        });
+    samples.forEach((instance, sample) -> {
+      InstanceTraffic one =
+          instances.computeIfAbsent(instance, first -> new InstanceTraffic(first, now));
+      one.instance = instance;
+      one.record(sample, now);
+    });
     RequestCounts sent =
         departed.plus(InstanceTraffic.sum(select(one -> one.isUsable), now - 1, now));
     departed = RequestCounts.NONE;
@@ -296,14 +295,13 @@ public final class ServiceTraffic {
     return guard
         .strain(targets, now)
         .filter(any -> overload == null)
-        .map(
-            found ->
-                Problem.warning(
-                        ProblemCode.SERVICE_OVERLOADED,
-                        service + " seems overloaded after a zone failover")
-                    .because("HAProxy saw " + found + " on " + nodes(targets))
-                    .fix("restore the instances in this node's zone, or add instances")
-                    .naming(service));
+        .map(found ->
+            Problem.warning(
+                    ProblemCode.SERVICE_OVERLOADED,
+                    service + " seems overloaded after a zone failover")
+                .because("HAProxy saw " + found + " on " + nodes(targets))
+                .fix("restore the instances in this node's zone, or add instances")
+                .naming(service));
   }
 
   private static String name(InstanceTraffic one) {

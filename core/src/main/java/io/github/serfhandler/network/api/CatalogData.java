@@ -154,22 +154,20 @@ final class CatalogData {
     snapshot
         .withFailed()
         .products()
-        .forEach(
-            (product, services) -> {
-              SortedMap<String, List<ServiceEntry>> entries = new TreeMap<>();
-              services.forEach(
-                  (service, instances) -> {
-                    Built own = entries(product, service, service, instances, earlier);
-                    entries.put(service, own.entries());
-                    if (joined) {
-                      String name = product + "-" + service;
-                      Built named = entries(product, service, name, instances, earlier);
-                      all.merge(name, named.entries(), CatalogData::joined);
-                    }
-                  });
-              route(product, entries, previous);
-              datacenters.put(product, new Datacenter(product, members(product, entries), entries));
-            });
+        .forEach((product, services) -> {
+          SortedMap<String, List<ServiceEntry>> entries = new TreeMap<>();
+          services.forEach((service, instances) -> {
+            Built own = entries(product, service, service, instances, earlier);
+            entries.put(service, own.entries());
+            if (joined) {
+              String name = product + "-" + service;
+              Built named = entries(product, service, name, instances, earlier);
+              all.merge(name, named.entries(), CatalogData::joined);
+            }
+          });
+          route(product, entries, previous);
+          datacenters.put(product, new Datacenter(product, members(product, entries), entries));
+        });
     if (joined) {
       route(JOINED, all, previous);
       datacenters.put(JOINED, new Datacenter(defaultName, List.copyOf(nodes.values()), all));
@@ -296,10 +294,8 @@ final class CatalogData {
     boolean isEven =
         instances.stream()
             .map(Instance::source)
-            .allMatch(
-                one ->
-                    !one.metadata().hasWeights()
-                        && one.weight() == ServiceRegistration.DEFAULT_WEIGHT);
+            .allMatch(one ->
+                !one.metadata().hasWeights() && one.weight() == ServiceRegistration.DEFAULT_WEIGHT);
     for (Instance instance : instances) {
       NodeEntry node = nodes.get(instance.node());
       if (node == null) {
@@ -404,18 +400,15 @@ final class CatalogData {
   /** Returns the parts of the catalog that blocking queries can watch, by name. */
   Map<String, Object> parts() {
     Map<String, Object> parts = new HashMap<>();
-    datacenters.forEach(
-        (key, datacenter) -> {
-          parts.put(key + " all", datacenter);
-          parts.put(key + " nodes", datacenter.nodes());
-          parts.put(key + " services", new InstanceList(datacenter));
-          datacenter
-              .services()
-              .forEach(
-                  (name, entries) ->
-                      parts.merge(
-                          key + part(name), entries, (a, b) -> joined((List<?>) a, (List<?>) b)));
-        });
+    datacenters.forEach((key, datacenter) -> {
+      parts.put(key + " all", datacenter);
+      parts.put(key + " nodes", datacenter.nodes());
+      parts.put(key + " services", new InstanceList(datacenter));
+      datacenter
+          .services()
+          .forEach((name, entries) ->
+              parts.merge(key + part(name), entries, (a, b) -> joined((List<?>) a, (List<?>) b)));
+    });
     return parts;
   }
 

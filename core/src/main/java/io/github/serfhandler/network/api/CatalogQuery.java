@@ -163,10 +163,9 @@ final class CatalogQuery {
     List<ServiceEntry> shown =
         in.instances(name(request)).stream()
             .filter(entry -> !key.passing() || entry.isPassing())
-            .filter(
-                entry ->
-                    key.tags().isEmpty()
-                        || inLowerCase(entry.metadata().labels().tags()).containsAll(key.tags()))
+            .filter(entry ->
+                key.tags().isEmpty()
+                    || inLowerCase(entry.metadata().labels().tags()).containsAll(key.tags()))
             .filter(entry -> matchesNodeMeta(entry.node()))
             .toList();
     return sorted(shown, entry -> entry.node().name());
@@ -183,11 +182,10 @@ final class CatalogQuery {
   /** Returns the checks of the node in the path, including those of its services. */
   List<CheckEntry> nodeChecks() {
     return node()
-        .map(
-            node ->
-                checks(in.forMonitoring(), /* withUnchecked= */ false).stream()
-                    .filter(one -> one.node().name().equals(node.name()))
-                    .toList())
+        .map(node ->
+            checks(in.forMonitoring(), /* withUnchecked= */ false).stream()
+                .filter(one -> one.node().name().equals(node.name()))
+                .toList())
         .orElse(List.of());
   }
 
@@ -236,12 +234,9 @@ final class CatalogQuery {
         } else if (withUnchecked && isOutByNode) {
           ofServices
               .subList(before, ofServices.size())
-              .replaceAll(
-                  check ->
-                      new CheckEntry(
-                          one.node(),
-                          one,
-                          check.check().with(Check.CRITICAL, one.health().note())));
+              .replaceAll(check ->
+                  new CheckEntry(
+                      one.node(), one, check.check().with(Check.CRITICAL, one.health().note())));
         }
       }
     }
@@ -260,11 +255,10 @@ final class CatalogQuery {
     }
     List<T> sorted = new ArrayList<>(entries);
     sorted.sort(
-        Comparator.comparingDouble(
-            entry ->
-                node.apply(entry).equals(data.self())
-                    ? 0
-                    : data.snapshot().distance(node.apply(entry)).orElse(Double.MAX_VALUE)));
+        Comparator.comparingDouble(entry ->
+            node.apply(entry).equals(data.self())
+                ? 0
+                : data.snapshot().distance(node.apply(entry)).orElse(Double.MAX_VALUE)));
     return sorted;
   }
 }

@@ -128,11 +128,10 @@ public final class ClusterEndpoints implements AutoCloseable {
   }
 
   private CompletionStage<ServerResponse> run(Consumer<SerfClient> command) {
-    return command(
-        client -> {
-          command.accept(client);
-          return ServerResponse.of("application/json", new byte[0]);
-        });
+    return command(client -> {
+      command.accept(client);
+      return ServerResponse.of("application/json", new byte[0]);
+    });
   }
 
   private CompletionStage<ServerResponse> fire(ServerRequest request) {
@@ -149,12 +148,10 @@ public final class ClusterEndpoints implements AutoCloseable {
     Payload payload = Payload.of(request.body());
     CompletableFuture<Received> received = events.expect(name, payload);
     return run(client -> client.event(name, payload))
-        .thenCompose(
-            sent ->
-                received.exceptionally(
-                    timeout -> {
-                      throw notReceived(name);
-                    }))
+        .thenCompose(sent ->
+            received.exceptionally(timeout -> {
+              throw notReceived(name);
+            }))
         .thenApply(event -> json(out -> write(out, event)));
   }
 
@@ -173,11 +170,10 @@ public final class ClusterEndpoints implements AutoCloseable {
     }
     return events
         .await(request.parameter("name").orElse(""), BlockingQuery.of(request))
-        .thenApply(
-            shown ->
-                json(
-                    headers(ReceivedEvents.index(shown)),
-                    out -> ResponseWriter.list(out, shown, event -> write(out, event))));
+        .thenApply(shown ->
+            json(
+                headers(ReceivedEvents.index(shown)),
+                out -> ResponseWriter.list(out, shown, event -> write(out, event))));
   }
 
   private static void write(Utf8Buffer out, Received received) {
@@ -194,10 +190,9 @@ public final class ClusterEndpoints implements AutoCloseable {
       throw new HttpException(501, "Serf has no WAN pool; join without ?wan");
     }
     String address = rest(request, "/v1/agent/join/");
-    return run(
-        client -> {
-          int unused = client.join(List.of(address), /* replay= */ false);
-        });
+    return run(client -> {
+      int unused = client.join(List.of(address), /* replay= */ false);
+    });
   }
 
   private CompletionStage<ServerResponse> forceLeave(ServerRequest request) {
@@ -263,23 +258,21 @@ public final class ClusterEndpoints implements AutoCloseable {
   private CompletionStage<ServerResponse> coordinates(ServerRequest request) {
     List<String> names = nodes(request);
     return await(request)
-        .thenApply(
-            version ->
-                json(headers(version.index()), out -> entries(out, only(names, version.data()))));
+        .thenApply(version ->
+            json(headers(version.index()), out -> entries(out, only(names, version.data()))));
   }
 
   private CompletionStage<ServerResponse> coordinate(ServerRequest request) {
     String name = rest(request, "/v1/coordinate/node/");
     return await(request)
-        .thenApply(
-            version -> {
-              Map<String, Coordinate> found = only(List.of(name), version.data());
-              if (found.isEmpty()) {
-                throw new HttpException(
-                    404, "Serf has no network coordinate for " + SafeText.quote(name));
-              }
-              return json(headers(version.index()), out -> entries(out, found));
-            });
+        .thenApply(version -> {
+          Map<String, Coordinate> found = only(List.of(name), version.data());
+          if (found.isEmpty()) {
+            throw new HttpException(
+                404, "Serf has no network coordinate for " + SafeText.quote(name));
+          }
+          return json(headers(version.index()), out -> entries(out, found));
+        });
   }
 
   private static Map<String, Coordinate> only(
@@ -295,19 +288,17 @@ public final class ClusterEndpoints implements AutoCloseable {
    */
   private CompletionStage<ServerResponse> datacenters(ServerRequest request) {
     List<String> products = List.copyOf(latest().view().products().keySet());
-    return command(
-        client ->
-            json(
-                out ->
-                    ResponseWriter.list(
-                        out,
-                        products,
-                        product -> {
-                          out.ascii("{\"Datacenter\":").quoted(product);
-                          out.ascii(",\"AreaID\":\"wan\",\"Coordinates\":");
-                          entries(out, only(nodes(product), fetchCoordinates(client)));
-                          out.ascii('}');
-                        })));
+    return command(client ->
+        json(out ->
+            ResponseWriter.list(
+                out,
+                products,
+                product -> {
+                  out.ascii("{\"Datacenter\":").quoted(product);
+                  out.ascii(",\"AreaID\":\"wan\",\"Coordinates\":");
+                  entries(out, only(nodes(product), fetchCoordinates(client)));
+                  out.ascii('}');
+                })));
   }
 
   private static void entries(Utf8Buffer out, Map<String, Coordinate> shown) {

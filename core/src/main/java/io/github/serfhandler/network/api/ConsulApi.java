@@ -128,15 +128,20 @@ public final class ConsulApi implements AutoCloseable {
   }
 
   /** When this method returns, the catalog has all changes from before the call. */
-  private synchronized void updateCatalog() {
-    boolean wasOutdated = isOutdated.getAndSet(false);
-    Snapshot snapshot = latest;
-    if (wasOutdated && snapshot != null) {
+  private void updateCatalog() {
+    Runnable wakeQueries;
+    synchronized (this) {
+      boolean wasOutdated = isOutdated.getAndSet(false);
+      Snapshot snapshot = latest;
+      if (!wasOutdated || snapshot == null) {
+        return;
+      }
       DownReasons known = reasons.reasons(snapshot.catalog());
       CatalogData data = new CatalogData(snapshot, known, joined, catalog.read("").data());
-      catalog.update(data, data.parts());
+      wakeQueries = catalog.replace(data, data.parts());
       ready = true;
     }
+    wakeQueries.run();
   }
 
   /** Keeps the catalog up to date for as long as a request waits. */

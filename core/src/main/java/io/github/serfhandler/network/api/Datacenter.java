@@ -133,12 +133,11 @@ record Datacenter(
   List<ServiceEntry> instances(String service) {
     List<ServiceEntry> found = new ArrayList<>();
     String legal = NameRules.legalFor(service);
-    services.forEach(
-        (name, entries) -> {
-          if (name.equalsIgnoreCase(service) || name.equalsIgnoreCase(legal)) {
-            found.addAll(entries);
-          }
-        });
+    services.forEach((name, entries) -> {
+      if (name.equalsIgnoreCase(service) || name.equalsIgnoreCase(legal)) {
+        found.addAll(entries);
+      }
+    });
     return found;
   }
 

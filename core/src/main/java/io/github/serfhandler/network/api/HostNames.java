@@ -14,9 +14,11 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * seconds. While a name cannot be resolved, its last address applies. A service whose name has
  * never resolved is not announced. Thread-safe.
  *
- * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations,
- * and one for refreshing the registered names.
+ * <p>A lookup can block for many seconds, so each has its own thread. Each user has one limit for
+ * registrations, and one for refreshing the registered names.
  */
 final class HostNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -58,11 +60,15 @@ final class HostNames implements AutoCloseable {
   private final LocalServices services;
   private final AnonymousAccessPolicy openAccess;
   private final Resolver resolver;
-  private final UserQueues lookups;
+  private final UserTasks lookups;
 
   /** The limit on registrations bounds the number of users. */
-  private final UserQueues refreshes;
+  private final UserTasks refreshes;
 
+  /** A host name, and the user who has registered services with it. */
+  private record Name(Owner user, String host) {}
+
+  private final Set<Name> refreshing = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
   private final WorkerThread refreshThread;
 
@@ -74,8 +80,9 @@ final class HostNames implements AutoCloseable {
       LocalServices services,
       AnonymousAccessPolicy openAccess,
       Resolver resolver) {
-    this.lookups = new UserQueues(scheduler, Activity.API_NAMES, HostNames::maxLookups, MAX_USERS);
-    this.refreshes = new UserQueues(scheduler, Activity.HOST_LOOKUPS, user -> 1, Integer.MAX_VALUE);
+    this.lookups = new UserTasks(scheduler, Activity.API_NAMES, HostNames::maxLookups, MAX_USERS);
+    this.refreshes =
+        new UserTasks(scheduler, Activity.HOST_LOOKUPS, HostNames::maxLookups, Integer.MAX_VALUE);
     this.refreshThread = scheduler.worker(Activity.HOST_NAMES);
     this.services = services;
     this.openAccess = openAccess;
@@ -144,35 +151,44 @@ final class HostNames implements AutoCloseable {
   private long refreshStep() {
     CompletableFuture<Void> unused =
         refresh()
-            .whenComplete(
-                (done, error) -> {
-                  if (error != null) {
-                    LOG.log(Level.ERROR, "internal error while refreshing host names", error);
-                  }
-                });
+            .whenComplete((done, error) -> {
+              if (error != null) {
+                LOG.log(Level.ERROR, "internal error while refreshing host names", error);
+              }
+            });
     return registered().isEmpty() ? WorkerThread.NEVER : REFRESH_NANOS;
   }
 
   /**
-   * Resolves the registered names again, except those of users whose last refresh is still in
-   * progress. The result completes when the refreshes that it has started are finished.
+   * Resolves the registered names again, except those whose last refresh is still in progress. The
+   * result completes when the refreshes that it has started are finished.
    */
   CompletableFuture<Void> refresh() {
     List<LocalService> named = registered();
     refused.keySet().retainAll(named.stream().map(LocalService::id).toList());
-    Map<Owner, List<LocalService>> byUser =
+    Map<Name, List<LocalService>> byName =
         named.stream()
             .sorted(Comparator.comparing(LocalService::id))
-            .collect(Collectors.groupingBy(one -> services.registrar().ownerOf(one.id())));
-    List<CompletableFuture<?>> started = new ArrayList<>();
-    for (Map.Entry<Owner, List<LocalService>> user : byUser.entrySet()) {
-      try {
-        started.add(refreshes.run(user.getKey(), () -> user.getValue().forEach(this::refresh)));
-      } catch (RejectedExecutionException e) {
-        LOG.log(Level.DEBUG, "the previous refresh of host names is still in progress");
-      }
+            .collect(
+                Collectors.groupingBy(
+                    one -> new Name(services.registrar().ownerOf(one.id()), one.hostName())));
+    List<Map.Entry<Name, List<LocalService>>> names = new ArrayList<>(byName.entrySet());
+    Collections.shuffle(names); // Names beyond a user's limit get their turn later.
+    return CompletableFuture.allOf(
+        names.stream()
+            .filter(name -> refreshing.add(name.getKey()))
+            .map(name -> startRefresh(name.getKey(), name.getValue()))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<?> startRefresh(Name name, List<LocalService> named) {
+    CompletableFuture<?> task = CompletableFuture.completedFuture(null);
+    try {
+      task = refreshes.run(name.user, () -> named.forEach(this::refresh));
+    } catch (RejectedExecutionException e) {
+      LOG.log(Level.DEBUG, "too many refreshes of host names are in progress");
     }
-    return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new));
+    return task.whenComplete((done, error) -> refreshing.remove(name));
   }
 
   private void refresh(LocalService service) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
@@ -38,15 +39,14 @@ public final class IndexedData<T> {
   @GuardedBy("this")
   private final Map<String, Long> indexes = new HashMap<>();
 
-  @GuardedBy("this")
-  private long last;
+  /** The highest index so far. It is written under the lock. */
+  private volatile long last;
 
   @GuardedBy("this")
   private long missing;
 
   /** The waiting queries, each with the name of the part that it watches. */
-  @GuardedBy("this")
-  private final Map<CompletableFuture<Boolean>, String> waiting = new HashMap<>();
+  private final Map<CompletableFuture<Boolean>, String> waiting = new ConcurrentHashMap<>();
 
   /**
    * Creates an instance with no parts.
@@ -63,34 +63,34 @@ public final class IndexedData<T> {
 
   /** Replaces the data, and wakes the queries for parts that have changed. */
   public void update(T newData, Map<String, ?> newParts) {
-    List<CompletableFuture<Boolean>> woken = new ArrayList<>();
-    synchronized (this) {
-      Map<String, ?> before = parts;
-      long next = last + 1;
-      Set<String> changed = new HashSet<>();
-      newParts.forEach(
-          (part, content) -> {
-            if (!content.equals(before.get(part))) {
-              changed.add(part);
-              indexes.put(part, next);
-              last = next;
-            }
-          });
-      if (indexes.keySet().retainAll(newParts.keySet())) {
-        missing = next;
+    replace(newData, newParts).run();
+  }
+
+  /** Like {@link #update}, for a caller with a lock, which runs the result after releasing it. */
+  synchronized Runnable replace(T newData, Map<String, ?> newParts) {
+    Map<String, ?> before = parts;
+    long next = last + 1;
+    Set<String> changed = new HashSet<>();
+    newParts.forEach((part, content) -> {
+      if (!content.equals(before.get(part))) {
+        changed.add(part);
+        indexes.put(part, next);
         last = next;
       }
-      data = newData;
-      parts = newParts;
-      waiting.forEach(
-          (query, part) -> {
-            if (changed.contains(part)
-                || (before.containsKey(part) && !newParts.containsKey(part))) {
-              woken.add(query);
-            }
-          });
+    });
+    if (indexes.keySet().retainAll(newParts.keySet())) {
+      missing = next;
+      last = next;
     }
-    woken.forEach(query -> query.complete(true));
+    data = newData;
+    parts = newParts;
+    List<CompletableFuture<Boolean>> woken = new ArrayList<>();
+    waiting.forEach((query, part) -> {
+      if (changed.contains(part) || (before.containsKey(part) && !newParts.containsKey(part))) {
+        woken.add(query);
+      }
+    });
+    return () -> woken.forEach(query -> query.complete(true));
   }
 
   /** Returns the data with the current index of a part. */
@@ -99,7 +99,7 @@ public final class IndexedData<T> {
   }
 
   /** Returns a client's index, or 0 if it is higher than any index issued here. */
-  public synchronized long known(long index) {
+  public long known(long index) {
     return index > last ? 0 : index;
   }
 
@@ -108,29 +108,26 @@ public final class IndexedData<T> {
    * out.
    */
   public CompletableFuture<IndexedPart<T>> await(String part, BlockingQuery query) {
-    CompletableFuture<Boolean> woken;
-    synchronized (this) {
-      IndexedPart<T> now = read(part);
-      if (query.index() == 0 || now.index() > query.index()) {
-        return CompletableFuture.completedFuture(now);
-      }
-      woken = query.startAfter(last);
-      waiting.put(woken, part);
+    long issued = last;
+    IndexedPart<T> now = read(part);
+    if (query.index() == 0 || now.index() > query.index()) {
+      return CompletableFuture.completedFuture(now);
+    }
+    CompletableFuture<Boolean> woken = query.startAfter(issued);
+    waiting.put(woken, part);
+    if (read(part).index() != now.index()) {
+      woken.complete(true); // The update may not have seen this query.
     }
     return woken.thenApplyAsync(unused -> end(woken, part), executor);
   }
 
-  private synchronized IndexedPart<T> end(CompletableFuture<Boolean> query, String part) {
+  private IndexedPart<T> end(CompletableFuture<Boolean> query, String part) {
     waiting.remove(query);
     return read(part);
   }
 
   /** Wakes all waiting queries. */
   public void close() {
-    List<CompletableFuture<Boolean>> all;
-    synchronized (this) {
-      all = List.copyOf(waiting.keySet());
-    }
-    all.forEach(query -> query.complete(false));
+    List.copyOf(waiting.keySet()).forEach(query -> query.complete(false));
   }
 }

@@ -16,11 +16,10 @@ record InstanceList(Datacenter datacenter) {
     return other instanceof InstanceList that
         && datacenter.services().keySet().equals(that.datacenter.services().keySet())
         && datacenter.services().entrySet().stream()
-            .allMatch(
-                one ->
-                    areSame(
-                        one.getValue(),
-                        that.datacenter.services().getOrDefault(one.getKey(), List.of())));
+            .allMatch(one ->
+                areSame(
+                    one.getValue(),
+                    that.datacenter.services().getOrDefault(one.getKey(), List.of())));
   }
 
   @Override
@@ -35,15 +34,14 @@ record InstanceList(Datacenter datacenter) {
 
   private static List<List<Object>> identities(List<ServiceEntry> entries) {
     return entries.stream()
-        .map(
-            one ->
-                List.<Object>of(
-                    one.node().name(),
-                    one.service(),
-                    one.id(),
-                    one.instance().addr(),
-                    one.instance().port(),
-                    one.metadata().labels()))
+        .map(one ->
+            List.<Object>of(
+                one.node().name(),
+                one.service(),
+                one.id(),
+                one.instance().addr(),
+                one.instance().port(),
+                one.metadata().labels()))
         .toList();
   }
 }

@@ -124,12 +124,11 @@ record LocalResponses(LocalServices services, Supplier<@Nullable Snapshot> snaps
     String start = id.split(":", 2)[0];
     return newest.nodes().stream()
         .filter(node -> !node.name().equals(newest.self()))
-        .filter(
-            node ->
-                node.name().equals(start)
-                    || node.services().stream()
-                        .flatMap(one -> one.metadata().listing().entries().stream())
-                        .anyMatch(entry -> entry.id().equals(id)))
+        .filter(node ->
+            node.name().equals(start)
+                || node.services().stream()
+                    .flatMap(one -> one.metadata().listing().entries().stream())
+                    .anyMatch(entry -> entry.id().equals(id)))
         .map(Node::name)
         .findFirst();
   }
@@ -259,6 +258,6 @@ record LocalResponses(LocalServices services, Supplier<@Nullable Snapshot> snaps
 
   /** Returns the worst of the given states; passing if there are none. */
   static String worst(Stream<String> states) {
-    return states.max(Comparator.comparing(STATES::indexOf)).orElse(Check.PASSING);
+    return states.max(Comparator.comparingInt(STATES::indexOf)).orElse(Check.PASSING);
   }
 }

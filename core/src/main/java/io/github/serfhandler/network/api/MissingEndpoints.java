@@ -2,16 +2,14 @@ package io.github.serfhandler.network.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.IncidentLimiter;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Scheduler;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +22,6 @@ import java.util.concurrent.CompletionStage;
  * {@code status} repeat it. Thread-safe.
  */
 final class MissingEndpoints {
-  /** Less than the time for which {@code status} shows an incident. */
-  private static final long REPORT_NANOS = Duration.ofMinutes(5).toNanos();
-
   private static final List<String> METHODS = List.of("GET", "PUT", "POST", "DELETE");
 
   private static final String MESH =
@@ -69,15 +64,11 @@ final class MissingEndpoints {
     put("use a host metrics exporter instead", "/v1/agent/host");
   }
 
-  private final Scheduler scheduler;
+  private final IncidentLimiter reports;
   private final System.Logger log;
 
-  /** When each error message was last reported. */
-  @GuardedBy("this")
-  private final Map<String, Long> reportedAt = new HashMap<>();
-
   MissingEndpoints(Scheduler scheduler, System.Logger log) {
-    this.scheduler = scheduler;
+    this.reports = new IncidentLimiter(scheduler::nanoTime);
     this.log = log;
   }
 
@@ -96,10 +87,8 @@ final class MissingEndpoints {
   }
 
   /** The report is only a note, because some clients probe for features that they do not need. */
-  private synchronized void report(String path, String answer) {
-    long now = scheduler.nanoTime();
-    if (now - reportedAt.getOrDefault(answer, now - REPORT_NANOS) >= REPORT_NANOS) {
-      reportedAt.put(answer, now);
+  private void report(String path, String answer) {
+    if (reports.tryAcquire(answer)) {
       String text = "a client has requested %s, which is not supported: %s".formatted(path, answer);
       log.log(
           System.Logger.Level.WARNING, Incident.fallback(ProblemCode.API_UNSUPPORTED, text, text));
@@ -111,18 +100,17 @@ final class MissingEndpoints {
     server.route("GET", "/v1/session/list", MissingEndpoints::noSessions);
     server.route("GET", "/v1/session/node/", MissingEndpoints::noSessions);
     server.route("GET", "/v1/session/info/", MissingEndpoints::noSessions);
-    ANSWERS.forEach(
-        (path, answer) -> {
-          for (String method : METHODS) {
-            server.route(
-                method,
-                path,
-                request -> {
-                  report(path, answer);
-                  throw new HttpException(
-                      501, "serf-handler does not support this endpoint: " + answer);
-                });
-          }
-        });
+    ANSWERS.forEach((path, answer) -> {
+      for (String method : METHODS) {
+        server.route(
+            method,
+            path,
+            request -> {
+              report(path, answer);
+              throw new HttpException(
+                  501, "serf-handler does not support this endpoint: " + answer);
+            });
+      }
+    });
   }
 }

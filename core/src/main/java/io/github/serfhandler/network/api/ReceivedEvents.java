@@ -2,7 +2,6 @@ package io.github.serfhandler.network.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.network.api.IndexedData.IndexedPart;
@@ -10,12 +9,13 @@ import io.github.serfhandler.schedule.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -60,9 +60,7 @@ final class ReceivedEvents implements AutoCloseable {
   private record Sent(String name, Payload payload, CompletableFuture<Received> received) {}
 
   private final IndexedData<List<Received>> data;
-
-  @GuardedBy("this")
-  private final List<Sent> sent = new ArrayList<>();
+  private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
 
   /** Creates an empty list. The executor completes blocking queries. */
   ReceivedEvents(Scheduler scheduler, Executor executor) {
@@ -71,7 +69,7 @@ final class ReceivedEvents implements AutoCloseable {
 
   void add(UserEvent event) {
     Received received = Received.of(event);
-    CompletableFuture<Received> sender = null;
+    Runnable wakeQueries;
     synchronized (this) {
       List<Received> events = new ArrayList<>(data.read(ALL).data());
       events.add(received);
@@ -82,17 +80,15 @@ final class ReceivedEvents implements AutoCloseable {
       Map<String, Object> parts = new HashMap<>();
       events.forEach(one -> parts.put(one.event().name(), one.id()));
       parts.put(ALL, received.id());
-      data.update(List.copyOf(events), parts);
-      for (Iterator<Sent> all = sent.iterator(); sender == null && all.hasNext(); ) {
-        Sent one = all.next();
-        if (one.name.equals(event.name()) && one.payload.equals(event.payload())) {
-          sender = one.received;
-          all.remove();
-        }
-      }
+      wakeQueries = data.replace(List.copyOf(events), parts);
     }
-    if (sender != null) {
-      sender.complete(received);
+    wakeQueries.run();
+    for (Sent one : sent) {
+      if (one.name.equals(event.name())
+          && one.payload.equals(event.payload())
+          && one.received.complete(received)) {
+        return;
+      }
     }
   }
 
@@ -102,16 +98,10 @@ final class ReceivedEvents implements AutoCloseable {
    */
   CompletableFuture<Received> expect(String name, Payload payload) {
     Sent one = new Sent(name, payload, new CompletableFuture<>());
-    synchronized (this) {
-      sent.add(one);
-    }
+    sent.add(one);
     return one.received
         .orTimeout(ECHO_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .whenComplete((received, error) -> forget(one));
-  }
-
-  private synchronized void forget(Sent one) {
-    sent.remove(one);
+        .whenComplete((received, error) -> sent.remove(one));
   }
 
   /**

@@ -181,9 +181,8 @@ public final class RegistrationApi implements AutoCloseable {
 
   private RequestHandler change(Consumer<ServerRequest> change) {
     Consumer<ServerRequest> published = request -> services.publish(() -> change.accept(request));
-    return checked(
-        request ->
-            whenServed(apply(request, published, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
+    return checked(request ->
+        whenServed(apply(request, published, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
   }
 
   /**
@@ -195,21 +194,19 @@ public final class RegistrationApi implements AutoCloseable {
       List<HttpException> unknown = new ArrayList<>(1);
       return change(same -> removal.apply(same).ifPresent(unknown::add))
           .handle(request)
-          .thenApply(
-              response -> {
-                if (!unknown.isEmpty()) {
-                  throw unknown.get(0);
-                }
-                return response;
-              });
+          .thenApply(response -> {
+            if (!unknown.isEmpty()) {
+              throw unknown.get(0);
+            }
+            return response;
+          });
     };
   }
 
   private RequestHandler report(Consumer<ServerRequest> change) {
-    return checked(
-        request ->
-            apply(request, change, DiskAccess.stalled().isEmpty() ? REPORT_TIMEOUT : Duration.ZERO)
-                .thenApply(unsaved -> done(unsaved.equals(LocalServices.STALLED) ? "" : unsaved)));
+    return checked(request ->
+        apply(request, change, DiskAccess.stalled().isEmpty() ? REPORT_TIMEOUT : Duration.ZERO)
+            .thenApply(unsaved -> done(unsaved.equals(LocalServices.STALLED) ? "" : unsaved)));
   }
 
   private RequestHandler afterLoadingDrains(RequestHandler handler) {
@@ -323,20 +320,18 @@ public final class RegistrationApi implements AutoCloseable {
     boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
     return names
         .resolveAddress(host, by(request))
-        .thenCompose(
-            resolved ->
-                withHttpErrors(
-                    () -> {
-                      RegistrationBody body = RegistrationBody.of(request.body());
-                      CompletableFuture<String> saved =
-                          register(request.sender(), body, product, resolved, isReplacing);
-                      CompletionStage<String> result = whenServed(saved);
-                      reportUnknown(request, /* isCheck= */ false);
-                      if (!host.isEmpty() && Addresses.parse(host) == null) {
-                        names.startRefreshing();
-                      }
-                      return result.thenApply(RegistrationApi::done);
-                    }));
+        .thenCompose(resolved ->
+            withHttpErrors(() -> {
+              RegistrationBody body = RegistrationBody.of(request.body());
+              CompletableFuture<String> saved =
+                  register(request.sender(), body, product, resolved, isReplacing);
+              CompletionStage<String> result = whenServed(saved);
+              reportUnknown(request, /* isCheck= */ false);
+              if (!host.isEmpty() && Addresses.parse(host) == null) {
+                names.startRefreshing();
+              }
+              return result.thenApply(RegistrationApi::done);
+            }));
   }
 
   private synchronized CompletableFuture<String> register(
@@ -384,10 +379,9 @@ public final class RegistrationApi implements AutoCloseable {
     return services
         .service(service.id())
         .map(ServiceState::service)
-        .filter(
-            old ->
-                old.details().address().equals(service.details().address())
-                    && !old.details().isUnresolved())
+        .filter(old ->
+            old.details().address().equals(service.details().address())
+                && !old.details().isUnresolved())
         .map(old -> body.service(service.product(), old.addr()))
         .orElseGet(service::unresolved);
   }
@@ -529,13 +523,12 @@ public final class RegistrationApi implements AutoCloseable {
       ServerRequest request, String known, CompletableFuture<Boolean> wait) {
     return wait.copy()
         .completeOnTimeout(true, POLL_NANOS, TimeUnit.NANOSECONDS)
-        .thenComposeAsync(
-            unused -> {
-              ServerResponse now = currentService(request);
-              return wait.isDone() || !known.equals(now.headers().get(HASH))
-                  ? CompletableFuture.completedFuture(now)
-                  : changedService(request, known, wait);
-            });
+        .thenComposeAsync(unused -> {
+          ServerResponse now = currentService(request);
+          return wait.isDone() || !known.equals(now.headers().get(HASH))
+              ? CompletableFuture.completedFuture(now)
+              : changedService(request, known, wait);
+        });
   }
 
   private ServerResponse currentService(ServerRequest request) {

@@ -41,19 +41,23 @@ public final class RejectedClients {
     this.log = log;
   }
 
-  /** Reports a rejection, except at the dashboard, where every login begins with one. */
-  public synchronized void report(Rejection rejection) {
-    if (rejection.client().isLoopbackAddress() || rejection.path().startsWith("/ui/")) {
-      return;
-    }
+  private synchronized boolean isNew(String client, boolean isWarning) {
     if (scheduler.nanoTime() - intervalStart >= INTERVAL_NANOS) {
       intervalStart = scheduler.nanoTime();
       reported.clear();
     }
+    Set<String> clients = reported.computeIfAbsent(isWarning, any -> new HashSet<>());
+    return clients.size() < MAX_CLIENTS && clients.add(client);
+  }
+
+  /** Reports a rejection, except at the dashboard, where every login begins with one. */
+  public void report(Rejection rejection) {
+    if (rejection.client().isLoopbackAddress() || rejection.path().startsWith("/ui/")) {
+      return;
+    }
     boolean isWarning = rejection.isLostChange();
     String client = Addresses.text(rejection.client());
-    Set<String> clients = reported.computeIfAbsent(isWarning, any -> new HashSet<>());
-    if (clients.size() < MAX_CLIENTS && clients.add(client)) {
+    if (isNew(client, isWarning)) {
       String summary =
           "the HTTP API rejected a %s from %s"
               .formatted(isWarning ? "service change" : "request", client);

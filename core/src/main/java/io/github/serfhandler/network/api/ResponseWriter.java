@@ -222,12 +222,8 @@ public final class ResponseWriter {
     }
     unused
         .members()
-        .forEach(
-            (name, value) ->
-                out.ascii(',')
-                    .quoted(prefix + name)
-                    .ascii(':')
-                    .raw(value.compact().getBytes(UTF_8)));
+        .forEach((name, value) ->
+            out.ascii(',').quoted(prefix + name).ascii(':').raw(value.compact().getBytes(UTF_8)));
     out.ascii(INDEXES);
   }
 

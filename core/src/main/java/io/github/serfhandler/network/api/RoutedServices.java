@@ -40,13 +40,12 @@ final class RoutedServices {
       changed.clear();
     }
     changed.keySet().removeIf(entries -> !next.containsKey(entries));
-    services.replaceAll(
-        (name, entries) -> {
-          if (next.getOrDefault(entries, Set.of()).stream().noneMatch(plan::changes)) {
-            return entries;
-          }
-          return changed.computeIfAbsent(entries, list -> list.stream().map(this::routed).toList());
-        });
+    services.replaceAll((name, entries) -> {
+      if (next.getOrDefault(entries, Set.of()).stream().noneMatch(plan::changes)) {
+        return entries;
+      }
+      return changed.computeIfAbsent(entries, list -> list.stream().map(this::routed).toList());
+    });
   }
 
   private static Set<Variant> variantsOf(List<ServiceEntry> entries) {

@@ -13,23 +13,16 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.BindException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
-import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -42,14 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread serves UDP, one accepts TCP connections, and each connection has its own thread. A
  * connection is closed after 30 s without a query. When there are too many connections, the oldest
  * is closed.
- *
- * <p>A client ignores a UDP response that comes from another address than the one it has queried,
- * and Java cannot tell that address at a wildcard socket. With {@code 0.0.0.0}, each address of the
- * machine therefore gets a socket and a thread of its own.
  */
 public final class DnsServer implements AutoCloseable {
-  private static final int MAX_QUERY_BYTES = 4096;
-  private static final int RECEIVE_BUFFER = 1024 * 1024;
+  static final int MAX_QUERY_BYTES = 4096;
   private static final int MAX_CONNECTIONS = 100;
 
   /** TCP clients may use at most one tenth of the process's file descriptors. */
@@ -62,12 +50,17 @@ public final class DnsServer implements AutoCloseable {
   /** How often to try an ephemeral port, because a free TCP port may already be in use for UDP. */
   private static final int PORT_TRIES = 20;
 
-  private final Scheduler scheduler;
-  private final SocketStore sockets;
+  /** How long {@link #close} waits for queries in progress, and for idle TCP clients. */
+  private static final long FINISH_MILLIS = 500;
+
   private final CompletableFuture<?> opening;
   private final Logger log;
-  private final DatagramSocket udp;
-  private final Map<InetAddress, DatagramSocket> udpByAddress = new ConcurrentHashMap<>();
+  private final CompletableFuture<Boolean> closing = new CompletableFuture<>();
+
+  /** Its parties are the running threads, and the caller of {@link #close}. */
+  private final Phaser threads = new Phaser(1);
+
+  private final UdpSockets udp;
   private final ServerSocket tcp;
 
   private final int maxConnections = OpenFiles.connections(MAX_CONNECTIONS, FILES_SHARE);
@@ -90,9 +83,6 @@ public final class DnsServer implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable DnsZone zone;
 
-  @GuardedBy("this")
-  private long nextScan;
-
   private DnsServer(
       Scheduler scheduler,
       DnsSettings settings,
@@ -100,15 +90,12 @@ public final class DnsServer implements AutoCloseable {
       CompletableFuture<?> opening,
       Logger log)
       throws IOException {
-    this.scheduler = scheduler;
-    this.nextScan = scheduler.nanoTime();
     this.settings = settings;
-    this.sockets = sockets;
     this.opening = opening;
     this.log = log;
     this.tcp = sockets.tcp(settings.listen(), MAX_CONNECTIONS).socket();
     try {
-      this.udp = openUdp(tcp.getInetAddress());
+      this.udp = new UdpSockets(scheduler, sockets, address(), log);
     } catch (IOException | RuntimeException e) {
       tcp.close();
       throw e;
@@ -139,24 +126,15 @@ public final class DnsServer implements AutoCloseable {
     }
   }
 
-  private DnsServer startThreads() throws IOException {
+  private DnsServer startThreads() {
     try {
-      startThread("dns-udp", () -> serveUdp(udp));
-      followAddresses();
+      startThread("dns-udp", this::serveUdp);
       startThread("dns-tcp", this::accept);
       return this;
-    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+    } catch (RuntimeException | OutOfMemoryError e) {
       close();
       throw e;
     }
-  }
-
-  private DatagramSocket openUdp(InetAddress address) throws IOException {
-    boolean isShared = tcp.getInetAddress().isAnyLocalAddress();
-    DatagramSocket socket =
-        sockets.udp(new InetSocketAddress(address, tcp.getLocalPort()), isShared).socket();
-    socket.setReceiveBufferSize(RECEIVE_BUFFER);
-    return socket;
   }
 
   /** Applies new settings, except for their address. */
@@ -171,38 +149,22 @@ public final class DnsServer implements AutoCloseable {
     return new DnsZone(Snapshot.of(View.EMPTY), settings);
   }
 
-  /** Beside a wildcard socket, keeps a socket for each address. Acts at most once a second. */
-  private synchronized void followAddresses() throws IOException {
-    if (!tcp.getInetAddress().isAnyLocalAddress()
-        || udp.isClosed()
-        || scheduler.nanoTime() - nextScan < 0) {
-      return;
+  private void startThread(String name, Runnable task) {
+    threads.register();
+    Runnable counted =
+        () -> {
+          try {
+            task.run();
+          } finally {
+            threads.arriveAndDeregister();
+          }
+        };
+    try {
+      DaemonThreads.create(name, counted, STACK_BYTES).start();
+    } catch (OutOfMemoryError e) {
+      threads.arriveAndDeregister();
+      throw e;
     }
-    nextScan = scheduler.nanoTime() + TimeUnit.SECONDS.toNanos(1);
-    List<InetAddress> addresses =
-        NetworkInterface.networkInterfaces()
-            .flatMap(NetworkInterface::inetAddresses)
-            .filter(one -> one instanceof Inet4Address || !one.isLinkLocalAddress())
-            .toList();
-    udpByAddress.entrySet().stream()
-        .filter(one -> !addresses.contains(one.getKey()))
-        .forEach(one -> one.getValue().close());
-    udpByAddress.values().removeIf(DatagramSocket::isClosed);
-    for (InetAddress address : addresses) {
-      if (!udpByAddress.containsKey(address)) {
-        try {
-          DatagramSocket socket = openUdp(address);
-          udpByAddress.put(address, socket);
-          startThread("dns-udp", () -> serveUdp(socket));
-        } catch (IOException e) {
-          log.log(Level.DEBUG, "the next scan tries " + address + " again: " + e);
-        }
-      }
-    }
-  }
-
-  private static void startThread(String name, Runnable task) {
-    DaemonThreads.create(name, task, STACK_BYTES).start();
   }
 
   /** Returns the address on which the server listens for both UDP and TCP. */
@@ -228,21 +190,13 @@ public final class DnsServer implements AutoCloseable {
     next.set(snapshot);
   }
 
-  private void serveUdp(DatagramSocket socket) {
+  private void serveUdp() {
     // Load the library's classes now, or the first client would wait for that and might time out.
     byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), emptyZone(), false, asked);
-    DatagramPacket packet = new DatagramPacket(new byte[MAX_QUERY_BYTES], MAX_QUERY_BYTES);
-    while (!socket.isClosed()) {
+    CompletableFuture.anyOf(opening, closing).exceptionally(failure -> true).join();
+    while (!closing.isDone()) {
       try {
-        packet.setLength(MAX_QUERY_BYTES);
-        socket.receive(packet);
-        if (socket.equals(udp)) {
-          followAddresses(); // At a wildcard socket, only queries to a new address arrive.
-        }
-        byte[] response = respond(Arrays.copyOf(packet.getData(), packet.getLength()), false);
-        if (response != null) {
-          socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
-        }
+        udp.serveNext(query -> respond(query, false));
       } catch (IOException e) { // For example, the client's port is 0 or its network unreachable.
         log.log(Level.DEBUG, "cannot respond to a DNS query: " + e);
       } catch (RuntimeException | Error e) {
@@ -303,6 +257,9 @@ public final class DnsServer implements AutoCloseable {
         ByteBuffer out = ByteBuffer.allocate(Short.BYTES + response.length);
         out.putShort((short) response.length).put(response);
         client.getOutputStream().write(out.array());
+        if (closing.isDone()) {
+          return;
+        }
         length = in.readUnsignedShort();
       }
     } catch (IOException e) { // The client has disconnected or has been idle for too long.
@@ -315,12 +272,23 @@ public final class DnsServer implements AutoCloseable {
     }
   }
 
-  /** Closes the ports and all connections. */
+  /** Responds to the queries that it has taken, and closes the ports and all connections. */
   @Override
-  public synchronized void close() {
-    udp.close();
-    udpByAddress.values().forEach(DatagramSocket::close);
+  public void close() {
+    if (!closing.complete(true)) {
+      return;
+    }
+    udp.wakeUp();
     close(tcp);
+    try {
+      int phase = threads.arriveAndDeregister();
+      threads.awaitAdvanceInterruptibly(phase, FINISH_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      log.log(Level.DEBUG, "closing idle DNS connections");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    close(udp);
     connections.forEach(this::close);
   }
 

@@ -135,16 +135,15 @@ final class DnsZone {
       snapshot
           .allZones()
           .services(product)
-          .forEach(
-              (service, instances) -> {
-                instances.forEach(this::addReverse);
-                String name = product + "/" + service;
-                List<Instance> used = snapshot.view().instances(product, service);
-                found.add(service, () -> entries(snapshot, name, used));
-                if (used.size() < instances.size()) {
-                  found.addAllZones(service, () -> entries(snapshot, name, instances));
-                }
-              });
+          .forEach((service, instances) -> {
+            instances.forEach(this::addReverse);
+            String name = product + "/" + service;
+            List<Instance> used = snapshot.view().instances(product, service);
+            found.add(service, () -> entries(snapshot, name, used));
+            if (used.size() < instances.size()) {
+              found.addAllZones(service, () -> entries(snapshot, name, instances));
+            }
+          });
       for (String datacenter : List.of(product, product + ".dc")) {
         addEmptyNonTerminal("node." + datacenter);
         addEmptyNonTerminal("addr." + datacenter);

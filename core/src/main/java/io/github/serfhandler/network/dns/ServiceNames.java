@@ -206,12 +206,11 @@ final class ServiceNames {
     List<List<DnsZone.Data>> found = new ArrayList<>();
     service
         .tagged()
-        .forEach(
-            (tags, instances) -> {
-              if (hasTag(tags, tag, /* whole= */ true)) {
-                found.add(instances);
-              }
-            });
+        .forEach((tags, instances) -> {
+          if (hasTag(tags, tag, /* whole= */ true)) {
+            found.add(instances);
+          }
+        });
     return found.size() == 1 ? found.get(0) : joined(found);
   }
 

@@ -209,12 +209,9 @@ public final class Metrics implements SnapshotListener {
     snapshot
         .withFailed()
         .products()
-        .forEach(
-            (product, services) ->
-                services.forEach(
-                    (service, all) ->
-                        instances(
-                            product, service, all.stream().map(snapshot::verdict).toList(), out)));
+        .forEach((product, services) ->
+            services.forEach((service, all) ->
+                instances(product, service, all.stream().map(snapshot::verdict).toList(), out)));
   }
 
   private static void instances(String product, String service, List<Verdict> all, MetricSink out) {

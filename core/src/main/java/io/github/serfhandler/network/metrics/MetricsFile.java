@@ -4,6 +4,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Tracked;
 import java.lang.System.Logger;
@@ -72,5 +73,9 @@ public final class MetricsFile {
         : List.of(
             Problem.warning(ProblemCode.METRICS_FILE_OUTDATED, "the metrics file is out of date")
                 .because(reason));
+  }
+
+  public Input problemChanges() {
+    return problem;
   }
 }

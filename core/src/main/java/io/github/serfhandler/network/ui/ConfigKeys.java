@@ -1,8 +1,11 @@
 package io.github.serfhandler.network.ui;
 
 import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
+import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.json.JsonArray;
@@ -61,7 +64,9 @@ final class ConfigKeys {
     Arrays.fill(isChanged, !products.equals(known));
     for (ConfigIndex.Change change : refreshed.changes()) {
       isChanged[section(change.key().name())] = true;
-      pairNames.remove(change.key());
+      if (change.now().flatMap(KeyState::version).map(Version::deleted).orElse(true)) {
+        pairNames.remove(change.key());
+      }
     }
     return Optional.of(sections(index, isChanged));
   }
@@ -81,7 +86,7 @@ final class ConfigKeys {
   private String pairName(ConfigIndex index, Key key) {
     String known = pairNames.get(key);
     try {
-      return known != null ? known : PlainPair.name(index.store(), key).orElse("");
+      return known != null ? known : PlainPair.name(LocalStore.of(index.store()), key).orElse("");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return "";
@@ -96,21 +101,18 @@ final class ConfigKeys {
     for (String product : new TreeSet<>(index.products())) {
       index
           .keys(product)
-          .forEach(
-              (name, state) -> {
-                Entry newest = !isChanged[section(name)] ? null : state.newest().orElse(null);
-                if (newest != null && !newest.version().deleted() && isShown(name)) {
-                  Key key = new Key(product, name);
-                  String pairName = pairName(index, key);
-                  if (!pairName.isEmpty()) {
-                    pairNames.put(key, pairName);
-                  }
-                  rows.get(section(name))
-                      .add(
-                          new Row(
-                              product, name, newest.version().number(), newest.time(), pairName));
-                }
-              });
+          .forEach((name, state) -> {
+            Entry newest = !isChanged[section(name)] ? null : state.newest().orElse(null);
+            if (newest != null && !newest.version().deleted() && isShown(name)) {
+              Key key = new Key(product, name);
+              String pairName = pairName(index, key);
+              if (!pairName.isEmpty()) {
+                pairNames.put(key, pairName);
+              }
+              rows.get(section(name))
+                  .add(new Row(product, name, newest.version().number(), newest.time(), pairName));
+            }
+          });
     }
     for (int i = 0; i < SECTIONS; i++) {
       if (isChanged[i]) {

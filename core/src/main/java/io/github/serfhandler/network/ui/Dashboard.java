@@ -6,7 +6,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.history.History;
 import io.github.serfhandler.http.HttpException;
@@ -55,7 +55,7 @@ public final class Dashboard implements AutoCloseable {
   private static final int MAX_QUERIES = 20;
 
   private final boolean showsContents;
-  private final ConfigStore configuration;
+  private final LocalStore configuration;
   private final ConsulApi api;
   private final StaticFiles files = new StaticFiles();
   private final PageState state;
@@ -76,7 +76,7 @@ public final class Dashboard implements AutoCloseable {
   public Dashboard(
       Scheduler scheduler,
       Options options,
-      ConfigStore configuration,
+      LocalStore configuration,
       ConsulApi api,
       ProblemList problems,
       Supplier<LocalStatus> work,

@@ -9,10 +9,10 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.catalog.TagSecrets;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.StoreException;
@@ -93,7 +93,7 @@ final class Details {
    *
    * @param showsContents whether to include the values, up to a limit on their total size
    */
-  static ServerResponse config(ConfigStore store, boolean showsContents, ServerRequest request) {
+  static ServerResponse config(LocalStore store, boolean showsContents, ServerRequest request) {
     Key key = key(request);
     List<JsonObject> versions = new ArrayList<>();
     int room = showsContents ? MAX_CONTENT_BYTES : 0;

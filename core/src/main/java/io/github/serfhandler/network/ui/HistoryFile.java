@@ -1,6 +1,5 @@
 package io.github.serfhandler.network.ui;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.history.Change;
@@ -24,8 +23,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persists since when nodes and services have been down, for the next process's dashboard.
- * Thread-safe.
+ * Persists since when nodes and services have been down, for the next process's dashboard. Only one
+ * thread at a time may write.
  *
  * <p>A file from an older version, which stored every node name for every change, can contain many
  * megabytes of names. These are counted while the file is streamed, and are never all in memory at
@@ -48,10 +47,7 @@ final class HistoryFile {
 
   private final Path path;
   private final System.Logger log;
-
-  @GuardedBy("this")
   private final StateFile file;
-
   private volatile @Nullable JsonObject latest;
 
   HistoryFile(FileStore store, Path confDir, System.Logger log) {
@@ -61,7 +57,7 @@ final class HistoryFile {
   }
 
   /** Reads the history of an earlier process; empty if the file is missing or unusable. */
-  synchronized Optional<JsonObject> read() {
+  Optional<JsonObject> read() {
     if (path.toFile().length() <= MAX_READ_BYTES && !file.read(false, json -> true)) {
       return Optional.empty();
     }
@@ -163,16 +159,10 @@ final class HistoryFile {
   }
 
   /** Writes the latest history if it has changed. */
-  synchronized void write() {
+  void write() {
     JsonObject history = latest;
     if (history != null) {
       file.write(history.compact() + "\n");
     }
-  }
-
-  /** Writes the latest history, and cancels the writes that are still queued. */
-  synchronized void close() {
-    write();
-    latest = null;
   }
 }

@@ -71,6 +71,10 @@ final class PageState implements AutoCloseable {
   private final HistoryFile historyFile;
   private final System.Logger log;
   private final ExecutorService executor;
+
+  /** Writes the {@link #historyFile}, so that a slow disk delays no update. */
+  private final ExecutorService writer;
+
   private final WorkerThread timer;
   private final IndexedData<Overview> data;
 
@@ -125,6 +129,7 @@ final class PageState implements AutoCloseable {
     this.started = scheduler.clock().millis();
     this.savedAt = started;
     this.executor = scheduler.executor(Activity.DASHBOARD, Integer.MAX_VALUE);
+    this.writer = scheduler.executor(Activity.DASHBOARD, Integer.MAX_VALUE);
     this.data = new IndexedData<>(new Overview(Map.of()), started, executor);
     executor.execute(() -> historyFile.read().ifPresent(this::restore));
     monitor.reasons().onChange(this::updateSoon);
@@ -161,7 +166,7 @@ final class PageState implements AutoCloseable {
       List<Change> legacy = HistoryFile.legacyChanges(saved);
       if (!legacy.isEmpty() && changes.find(legacy::forEach)) {
         historyFile.setLatest(saved.with("changes", JsonArray.of(List.of())));
-        historyFile.write();
+        writer.execute(historyFile::write);
       }
     } catch (JsonException | IllegalArgumentException e) {
       log.log(Level.DEBUG, "ignoring the dashboard's saved history: " + e.getMessage());
@@ -178,11 +183,10 @@ final class PageState implements AutoCloseable {
     monitor.requestStatus(/* isUrgent= */ true);
     queries.incrementAndGet();
     return runAsync(this::update, executor)
-        .thenCompose(
-            updated -> {
-              long known = data.known(wait.index());
-              return data.await(ALL, wait).thenApply(version -> answer(version, known));
-            })
+        .thenCompose(updated -> {
+          long known = data.known(wait.index());
+          return data.await(ALL, wait).thenApply(version -> answer(version, known));
+        })
         .whenComplete((response, error) -> queries.decrementAndGet());
   }
 
@@ -228,29 +232,27 @@ final class PageState implements AutoCloseable {
 
   /** Starts showing the given configuration keys. Does not block. */
   void show(Map<String, Section> keys) {
-    executor.execute(
-        () -> {
-          sections.putAll(keys);
-          update();
-        });
+    executor.execute(() -> {
+      sections.putAll(keys);
+      update();
+    });
   }
 
   /** Marks the displayed state as stale until the next snapshot. Does not block. */
   void agentLost() {
     offered = null;
-    executor.execute(
-        () -> {
-          agentLost = agentLost > 0 ? agentLost : scheduler.clock().millis();
-          update();
-        });
+    executor.execute(() -> {
+      agentLost = agentLost > 0 ? agentLost : scheduler.clock().millis();
+      update();
+    });
   }
 
   private void update() {
     if (isSaveDue()) {
       stageHistory();
-      // On another thread, because the disk may be slow.
       CompletableFuture<Void> unused =
-          runAsync(historyFile::write).whenComplete((done, error) -> OutOfMemory.record(error));
+          runAsync(historyFile::write, writer)
+              .whenComplete((done, error) -> OutOfMemory.record(error));
     }
     if (queries.get() > 0) {
       timer.signalWithin(REFRESH_NANOS);
@@ -342,13 +344,20 @@ final class PageState implements AutoCloseable {
     timer.close();
     data.close();
     executor.execute(this::stageHistory);
-    executor.shutdown();
+    if (finish(executor) && finish(writer)) {
+      historyFile.write();
+    }
+    writer.shutdown();
+  }
+
+  /** Shuts an executor down, and returns whether its tasks have ended in time. */
+  private static boolean finish(ExecutorService tasks) {
+    tasks.shutdown();
     try {
-      if (executor.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {
-        historyFile.close();
-      }
+      return tasks.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      return false;
     }
   }
 }

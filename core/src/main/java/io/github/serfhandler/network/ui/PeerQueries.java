@@ -82,16 +82,15 @@ final class PeerQueries {
     }
     silent.removeAll(answers.keySet());
     List<JsonArray> rows = new ArrayList<>();
-    answers.forEach(
-        (name, answer) -> {
-          KeyStatus status = answer.key().orElse(KeyStatus.NONE);
-          rows.add(
-              JsonArray.of(
-                  JsonValue.of(name),
-                  JsonValue.of(status.version().map(Version::number).orElse(-1L)),
-                  JsonValue.of(drift(status)),
-                  JsonValue.of(status.time())));
-        });
+    answers.forEach((name, answer) -> {
+      KeyStatus status = answer.key().orElse(KeyStatus.NONE);
+      rows.add(
+          JsonArray.of(
+              JsonValue.of(name),
+              JsonValue.of(status.version().map(Version::number).orElse(-1L)),
+              JsonValue.of(drift(status)),
+              JsonValue.of(status.time())));
+    });
     return JsonObject.builder()
         .put("nodes", JsonArray.of(rows))
         .put("silent", JsonArray.ofTexts(List.copyOf(silent)))

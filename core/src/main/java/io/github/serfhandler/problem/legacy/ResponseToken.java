@@ -13,6 +13,8 @@ public enum ResponseToken {
   BUSY("error: busy"),
   /** The node has stored an update but has not completed its effects. */
   PENDING("ok\npending: "),
+  /** The reason in a key's status, if waiting longer for its effects is pointless. */
+  FAILED("failed: "),
   /** The node has not applied a drain or its end yet. */
   NOT_YET("not yet: ");
 

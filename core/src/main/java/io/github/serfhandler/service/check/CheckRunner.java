@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -159,12 +160,15 @@ public final class CheckRunner implements Closeable {
    * @param owner the user who registered the check
    * @param advertised the advertised address of the service; null if unknown. If the address
    *     belongs to this machine, a service that listens only on a loopback address fails the check.
+   * @param hosts the addresses that replace a lookup, by host name in lower case. A check of the
+   *     service's own name must not pass because of an address that clients do not get.
    * @param done receives the result, on any thread
    */
   public void start(
       CheckSpec spec,
       Owner owner,
       @Nullable InetSocketAddress advertised,
+      Map<String, InetAddress> hosts,
       Consumer<CheckResult> done) {
     if (spec.kind() == CheckKind.UNUSABLE) {
       done.accept(CheckResult.of(HealthStatus.CRITICAL, spec.target().get(0)));
@@ -172,7 +176,7 @@ public final class CheckRunner implements Closeable {
     }
     Probe probe = spec.probe();
     if (probe != null) {
-      ProbeRun traffic = new ProbeRun(spec, owner, probe, advertised, done);
+      ProbeRun traffic = new ProbeRun(spec, owner, probe, advertised, hosts, done);
       open.add(traffic);
       connectionQuota.add(owner, traffic);
       startWaiting();
@@ -309,6 +313,7 @@ public final class CheckRunner implements Closeable {
     private final CheckSpec spec;
     private final Owner owner;
     private final @Nullable InetSocketAddress advertised;
+    private final Map<String, InetAddress> hosts;
     private final Consumer<CheckResult> done;
 
     /** The current probe: the check's own, a redirect, or a probe of the advertised address. */
@@ -347,11 +352,13 @@ public final class CheckRunner implements Closeable {
         Owner owner,
         Probe probe,
         @Nullable InetSocketAddress advertised,
+        Map<String, InetAddress> hosts,
         Consumer<CheckResult> done) {
       this.spec = spec;
       this.owner = owner;
       this.probe = probe;
       this.advertised = advertised;
+      this.hosts = hosts;
       this.done = done;
       this.remainingNanos = spec.timeout().toNanos();
       this.deadline = System.nanoTime() + Math.min(spec.period().toNanos(), MAX_QUEUED_NANOS);
@@ -360,7 +367,8 @@ public final class CheckRunner implements Closeable {
     void start() {
       String host = probe.endpoint().getHostString();
       InetAddress literal = Addresses.parse(host.replaceAll("^\\[|]$", ""));
-      if (literal == null) {
+      InetAddress known = hosts.getOrDefault(host.toLowerCase(Locale.ROOT), literal);
+      if (known == null) {
         deadline = System.nanoTime() + spec.timeout().toNanos();
         Lookup wanted = new Lookup(host, this);
         lookup = wanted;
@@ -368,7 +376,7 @@ public final class CheckRunner implements Closeable {
           lookupQuota.add(owner, wanted);
         }
       } else {
-        connect(List.of(literal));
+        connect(List.of(known));
       }
     }
 
@@ -597,12 +605,11 @@ public final class CheckRunner implements Closeable {
     }
     lookups.put(lookup.host, new HashSet<>(Set.of(lookup.check)));
     try {
-      lookupThreads.execute(
-          () -> {
-            List<InetAddress> found = resolver.apply(lookup.host);
-            events.add(() -> resolved(lookup, found));
-            wakeup();
-          });
+      lookupThreads.execute(() -> {
+        List<InetAddress> found = resolver.apply(lookup.host);
+        events.add(() -> resolved(lookup, found));
+        wakeup();
+      });
     } catch (OutOfMemoryError e) { // No thread could be created.
       LOG.log(Level.DEBUG, "cannot start a lookup", e);
       resolved(lookup, List.of());

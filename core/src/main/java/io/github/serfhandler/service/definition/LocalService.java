@@ -327,12 +327,11 @@ public record LocalService(
   public LocalService withOwnAddresses(@Nullable InetAddress node) {
     SortedMap<String, TaggedAddress> own = new TreeMap<>(details.taggedAddresses());
     own.values()
-        .removeIf(
-            one -> {
-              InetAddress address = Addresses.parse(one.address());
-              return !one.address().equals(details.address())
-                  && (address == null || !(address.equals(addr) || address.equals(node)));
-            });
+        .removeIf(one -> {
+          InetAddress address = Addresses.parse(one.address());
+          return !one.address().equals(details.address())
+              && (address == null || !(address.equals(addr) || address.equals(node)));
+        });
     return copy(addr, details.with(own));
   }
 

@@ -250,15 +250,14 @@ public final class RegistrationBody {
   private ServiceDetails details() {
     SortedMap<String, TaggedAddress> addresses = new TreeMap<>();
     object("TaggedAddresses")
-        .forEach(
-            (network, value) -> {
-              RegistrationBody endpoint =
-                  new RegistrationBody(
-                      get("TaggedAddresses", all -> value.asObject(), JsonObject.EMPTY));
-              LocalService.requireText("the name of a tagged address", network, 1);
-              LocalService.requireText("a tagged address", endpoint.text("Address"), 0);
-              addresses.put(network, new TaggedAddress(endpoint.text("Address"), endpoint.port()));
-            });
+        .forEach((network, value) -> {
+          RegistrationBody endpoint =
+              new RegistrationBody(
+                  get("TaggedAddresses", all -> value.asObject(), JsonObject.EMPTY));
+          LocalService.requireText("the name of a tagged address", network, 1);
+          LocalService.requireText("a tagged address", endpoint.text("Address"), 0);
+          addresses.put(network, new TaggedAddress(endpoint.text("Address"), endpoint.port()));
+        });
     if (addresses.size() > MAX_ADDRESSES) {
       throw new IllegalArgumentException(
           "a service can have at most " + MAX_ADDRESSES + " TaggedAddresses");

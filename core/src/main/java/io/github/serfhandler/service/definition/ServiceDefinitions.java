@@ -123,18 +123,16 @@ public final class ServiceDefinitions {
     configured.forEach(service -> services.put(service.id(), service));
     configured.forEach(service -> inSettings.add(service.toString()));
     List<ConsulFile> parsed = new ArrayList<>();
-    files.forEach(
-        (name, text) -> {
-          if (text.isBlank()) {
-            warnings.add(
-                SafeText.escape(name) + " is empty; restore its definitions, or remove it");
-          }
-          try {
-            parsed.add(new ConsulFile(name, text));
-          } catch (IllegalArgumentException e) {
-            problems.add(SafeText.escape(name) + ": " + e.getMessage());
-          }
-        });
+    files.forEach((name, text) -> {
+      if (text.isBlank()) {
+        warnings.add(SafeText.escape(name) + " is empty; restore its definitions, or remove it");
+      }
+      try {
+        parsed.add(new ConsulFile(name, text));
+      } catch (IllegalArgumentException e) {
+        problems.add(SafeText.escape(name) + ": " + e.getMessage());
+      }
+    });
     parsed.forEach(this::findMisplaced);
     parsed.forEach(file -> addAll(file, "service", service -> addService(file, service)));
     parsed.forEach(file -> addAll(file, "check", check -> addCheck(file, check)));

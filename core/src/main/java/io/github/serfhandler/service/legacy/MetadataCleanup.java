@@ -55,12 +55,11 @@ final class MetadataCleanup {
     Map<Key, Long> delays = new HashMap<>();
     published.unused(cluster).forEach(key -> delays.put(key, ORPHANED_NANOS));
     if (demand == Demand.KEEP_SHARED || demand == Demand.NONE) {
-      published.forEach(
-          (product, node) -> {
-            if (node.node().equals(cluster.self())) {
-              delays.put(NodeMetadata.key(product, node.node(), node.service()), NEEDLESS_NANOS);
-            }
-          });
+      published.forEach((product, node) -> {
+        if (node.node().equals(cluster.self())) {
+          delays.put(NodeMetadata.key(product, node.node(), node.service()), NEEDLESS_NANOS);
+        }
+      });
     }
     if (demand == Demand.NONE) {
       sharedKeys(published, cluster).forEach(key -> delays.put(key, NEEDLESS_NANOS));

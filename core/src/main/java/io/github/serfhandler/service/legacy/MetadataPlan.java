@@ -74,14 +74,13 @@ record MetadataPlan(
    */
   static MetadataPlan now(State state, boolean others) {
     SortedMap<String, InstanceMetadata> own = new TreeMap<>(state.own);
-    state.registered.forEach(
-        (endpoint, instance) -> {
-          if (state.inheritsShared(instance)) {
-            own.remove(endpoint);
-          } else if (own.containsKey(endpoint) || !instance.equals(state.common())) {
-            own.put(endpoint, instance);
-          }
-        });
+    state.registered.forEach((endpoint, instance) -> {
+      if (state.inheritsShared(instance)) {
+        own.remove(endpoint);
+      } else if (own.containsKey(endpoint) || !instance.equals(state.common())) {
+        own.put(endpoint, instance);
+      }
+    });
     if (own.equals(state.own)) {
       return NOTHING;
     }
@@ -131,12 +130,11 @@ record MetadataPlan(
         return share(majority); // An older release wrote the shared key.
       }
     } else if (majority != null) {
-      state.registered.forEach(
-          (endpoint, instance) -> {
-            if (!state.inheritsShared(instance)) {
-              own.putIfAbsent(endpoint, instance);
-            }
-          });
+      state.registered.forEach((endpoint, instance) -> {
+        if (!state.inheritsShared(instance)) {
+          own.putIfAbsent(endpoint, instance);
+        }
+      });
       boolean isUnused =
           others.stream().noneMatch(Other::isShared)
               && state.own.keySet().containsAll(state.registered.keySet());

@@ -7,9 +7,9 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.metadata.NodeMetadata;
@@ -26,6 +26,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
@@ -87,7 +88,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private static final int MAX_LOGGED_ONCE = 1000;
 
   private final Scheduler scheduler;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final Supplier<Demand> demand;
   private final GossipBudget budget;
   private final UnaryOperator<Update> signer;
@@ -205,7 +206,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       Scheduler scheduler,
       Supplier<Demand> demand,
       GossipBudget budget,
-      Replica replica,
+      LocalReplica replica,
       UnaryOperator<Update> signer,
       @Nullable Broadcaster broadcaster,
       DoubleSupplier random,
@@ -248,6 +249,10 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     lastDemand = now;
   }
 
+  public Input demandChanges() {
+    return Input.anyOf(hasSnapshot, hasKeys);
+  }
+
   private long work() throws InterruptedException {
     long wait = passes.remaining();
     if (wait > 0) {
@@ -264,14 +269,17 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    */
   public List<Problem> problems() {
     return unpublished.get().entrySet().stream()
-        .map(
-            one ->
-                Problem.warning(
-                        ProblemCode.METADATA_NOT_PUBLISHED,
-                        "other nodes do not see the tags and metadata of " + one.getKey())
-                    .because(one.getValue())
-                    .naming(one.getKey().toString()))
+        .map(one ->
+            Problem.warning(
+                    ProblemCode.METADATA_NOT_PUBLISHED,
+                    "other nodes do not see the tags and metadata of " + one.getKey())
+                .because(one.getValue())
+                .naming(one.getKey().toString()))
         .toList();
+  }
+
+  public Input problemChanges() {
+    return unpublished;
   }
 
   public void show(Snapshot next) {
@@ -380,25 +388,22 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private SortedMap<Service, Map<String, InstanceMetadata>> registered(
       PublishedMetadata published, String self) {
     SortedMap<Service, Map<String, InstanceMetadata>> all = new TreeMap<>();
-    published.forEach(
-        (product, node) -> {
-          if (node.node().equals(self)) {
-            all.put(new Service(product, node.service()), new TreeMap<>());
-          }
-        });
-    recorded.forEach(
-        (endpoint, entry) -> {
-          for (ServiceRegistration one :
-              new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).node().services()) {
-            InstanceMetadata full = entry.metadata();
-            boolean warns = entry.state() == RecordedService.State.WARNS;
-            all.computeIfAbsent(new Service(one.product(), one.service()), name -> new TreeMap<>())
-                .put(
-                    NodeMetadata.instanceId(one.addr(), one.port()),
-                    new InstanceMetadata(
-                        full.labels(), full.taggedAddresses(), full.weights(), warns));
-          }
-        });
+    published.forEach((product, node) -> {
+      if (node.node().equals(self)) {
+        all.put(new Service(product, node.service()), new TreeMap<>());
+      }
+    });
+    recorded.forEach((endpoint, entry) -> {
+      for (ServiceRegistration one :
+          new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).node().services()) {
+        InstanceMetadata full = entry.metadata();
+        boolean warns = entry.state() == RecordedService.State.WARNS;
+        all.computeIfAbsent(new Service(one.product(), one.service()), name -> new TreeMap<>())
+            .put(
+                NodeMetadata.instanceId(one.addr(), one.port()),
+                new InstanceMetadata(full.labels(), full.taggedAddresses(), full.weights(), warns));
+      }
+    });
     return all;
   }
 
@@ -511,11 +516,10 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       PublishedMetadata published = round.published();
       return instances().stream()
           .filter(one -> !one.node().equals(round.seen().self()))
-          .map(
-              one ->
-                  new Other(
-                      published.of(service.product(), service.name(), one),
-                      published.isShared(service.product(), service.name(), one)))
+          .map(one ->
+              new Other(
+                  published.of(service.product(), service.name(), one),
+                  published.isShared(service.product(), service.name(), one)))
           .toList();
     }
 

@@ -268,6 +268,17 @@ final class AnnouncedTags implements RegistryWriter.Part {
   }
 
   /**
+   * Applies the saved products until the tags have been read. A saved drain names its product, so
+   * the API would otherwise not find it directly after a start.
+   */
+  void assumeProducts() {
+    List<String> names = NameRules.names(own.products());
+    if (!isKnown() && !names.isEmpty()) {
+      registrations.assumeProducts(names, own.services());
+    }
+  }
+
+  /**
    * Records the tags from a snapshot, which may be older than those of the Serf agent. The caller
    * must replace its plan too, because the previous one may still contain a withdrawn entry.
    */

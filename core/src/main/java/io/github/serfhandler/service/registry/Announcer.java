@@ -172,19 +172,18 @@ final class Announcer {
     Set<Registration> guests = registrations.guests();
     Set<String> endpoints = new HashSet<>();
     SharedAddress.byEndpoint(states, guests, drains::isInMaintenance)
-        .forEach(
-            (endpoint, address) -> {
-              Registration last = address.representative();
-              List<Registration> deciding =
-                  (last.service.port() == 0 ? address.all() : List.of(last))
-                      .stream()
-                          .filter(one -> states.get(one) != TagPlan.State.PENDING)
-                          .filter(one -> !guests.contains(one))
-                          .toList();
-              if (!deciding.isEmpty() && deciding.stream().allMatch(failOpen::isExcluded)) {
-                endpoints.add(endpoint);
-              }
-            });
+        .forEach((endpoint, address) -> {
+          Registration last = address.representative();
+          List<Registration> deciding =
+              (last.service.port() == 0 ? address.all() : List.of(last))
+                  .stream()
+                      .filter(one -> states.get(one) != TagPlan.State.PENDING)
+                      .filter(one -> !guests.contains(one))
+                      .toList();
+          if (!deciding.isEmpty() && deciding.stream().allMatch(failOpen::isExcluded)) {
+            endpoints.add(endpoint);
+          }
+        });
     return endpoints;
   }
 
@@ -243,9 +242,8 @@ final class Announcer {
     StateReport report = report();
     List<String> found = present.entries(ServiceTags.SVC);
     return registrations.effective().stream()
-        .filter(
-            one ->
-                tags.own().services().contains(one.endpoint()) && !found.contains(one.endpoint()))
+        .filter(one ->
+            tags.own().services().contains(one.endpoint()) && !found.contains(one.endpoint()))
         .filter(one -> one.checks.worst() != HealthStatus.CRITICAL && !one.checks.isDelayed())
         .filter(one -> !isOut(one, report))
         .map(Registration::inCatalog)
@@ -335,25 +333,23 @@ final class Announcer {
     List<TagPlan.Candidate> services = new ArrayList<>();
     Map<String, SharedAddress> addresses =
         SharedAddress.byEndpoint(states, registrations.guests(), drains::isInMaintenance);
-    states.forEach(
-        (one, own) -> {
-          SharedAddress address = addresses.get(one.endpoint());
-          TagPlan.State state =
-              address != null && address.isShared() && address.all().contains(one)
-                  ? address.state()
-                  : own;
-          if (one.announcedFrom == null && state != TagPlan.State.PENDING) {
-            one.announcedFrom =
-                report.now() + (hasLegacyNodes && !tags.have(one) ? METADATA_NANOS : 0);
-          }
-          services.add(
-              new TagPlan.Candidate(
-                  one.resolved(),
-                  announcedIn(one) > 0 || (usesRecord && tags.isWithheld(one, present))
-                      ? TagPlan.State.PENDING
-                      : state,
-                  !one.isWithoutToken()));
-        });
+    states.forEach((one, own) -> {
+      SharedAddress address = addresses.get(one.endpoint());
+      TagPlan.State state =
+          address != null && address.isShared() && address.all().contains(one)
+              ? address.state()
+              : own;
+      if (one.announcedFrom == null && state != TagPlan.State.PENDING) {
+        one.announcedFrom = report.now() + (hasLegacyNodes && !tags.have(one) ? METADATA_NANOS : 0);
+      }
+      services.add(
+          new TagPlan.Candidate(
+              one.resolved(),
+              announcedIn(one) > 0 || (usesRecord && tags.isWithheld(one, present))
+                  ? TagPlan.State.PENDING
+                  : state,
+              !one.isWithoutToken()));
+    });
     Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
     if (out.remove(LocalServices.SHUTDOWN) || report.nodeFailure(Owner.OPERATOR).isPresent()) {
       out.add(LocalServices.ALL);

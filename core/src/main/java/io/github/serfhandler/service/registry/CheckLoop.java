@@ -15,6 +15,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -130,32 +132,29 @@ final class CheckLoop {
 
   /** Applies the result of a run. If the result is null, the check runs again shortly. */
   void finish(CheckTracker check, @Nullable CheckResult result) {
-    services.update(
-        () -> {
-          boolean wasHealthy = check.status().isHealthy();
-          if (registrations.checks.finish(check, result)) {
-            if (wasHealthy && check.status() == HealthStatus.CRITICAL) {
-              announcer.failed();
-            }
-            services.changed();
-          } else if (check.instability().isPresent() || check.isFailingUnderLoad(services.now())) {
-            services.changes.fire();
-          }
-        });
+    services.update(() -> {
+      boolean wasHealthy = check.status().isHealthy();
+      if (registrations.checks.finish(check, result)) {
+        if (wasHealthy && check.status() == HealthStatus.CRITICAL) {
+          announcer.failed();
+        }
+        services.changed();
+      } else if (check.instability().isPresent() || check.isFailingUnderLoad(services.now())) {
+        services.changes.fire();
+      }
+    });
   }
 
   /** Returns the nanoseconds until {@link #start} has to be called again. */
   long remaining() {
-    return services.compute(
-        () -> {
-          long next =
-              Math.min(
-                  registrations.checks.remaining(), announcer.failOpen.remaining(services.now()));
-          long batch = requestPasses.remaining();
-          boolean isMissed = isBatching && hasRequests && batch == 0;
-          isBatching = batch > 0 || isMissed;
-          return isBatching ? Math.min(next, batch) : next;
-        });
+    return services.compute(() -> {
+      long next =
+          Math.min(registrations.checks.remaining(), announcer.failOpen.remaining(services.now()));
+      long batch = requestPasses.remaining();
+      boolean isMissed = isBatching && hasRequests && batch == 0;
+      isBatching = batch > 0 || isMissed;
+      return isBatching ? Math.min(next, batch) : next;
+    });
   }
 
   /** See {@link FailOpenPolicy#updateCluster}; returns whether {@link #start} has to be called. */
@@ -179,16 +178,26 @@ final class CheckLoop {
   }
 
   /**
+   * Returns the host name of a check's service in lower case, with the address that clients get.
+   */
+  Map<String, InetAddress> resolvedHosts(CheckTracker check) {
+    LocalService one =
+        services.definition(check.serviceId).map(RegistrationFile.Entry::service).orElse(null);
+    return one == null || one.addr() == null
+        ? Map.of()
+        : Map.of(one.hostName().toLowerCase(Locale.ROOT), one.addr());
+  }
+
+  /**
    * Reruns all checks shortly, as after a restart of the services, and returns the current time.
    */
   long restartAll() {
-    return services.compute(
-        () -> {
-          long now = services.now();
-          registrations.checked().forEach(one -> one.checks.restart(now));
-          services.changed();
-          return now;
-        });
+    return services.compute(() -> {
+      long now = services.now();
+      registrations.checked().forEach(one -> one.checks.restart(now));
+      services.changed();
+      return now;
+    });
   }
 
   /** Reruns the checks of a service shortly. Call it in the transaction that found the service. */
@@ -205,11 +214,10 @@ final class CheckLoop {
 
   /** Records whether the port of a service accepts connections, and wakes the monitor if needed. */
   void seePort(Registration service, boolean isOpen) {
-    services.update(
-        () -> {
-          if (service.checks.seePort(isOpen, services.now())) {
-            monitor.run();
-          }
-        });
+    services.update(() -> {
+      if (service.checks.seePort(isOpen, services.now())) {
+        monitor.run();
+      }
+    });
   }
 }

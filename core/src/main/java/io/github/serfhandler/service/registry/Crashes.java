@@ -31,12 +31,11 @@ record Crashes(Map<String, Crash> last) {
 
   /** Adds the services that have crashed recently to those that a gate ignores. */
   void addRecent(Set<String> brokenBefore, long now) {
-    last.forEach(
-        (key, crash) -> {
-          if (now - crash.time() < RECENT_NANOS) {
-            brokenBefore.add(key);
-          }
-        });
+    last.forEach((key, crash) -> {
+      if (now - crash.time() < RECENT_NANOS) {
+        brokenBefore.add(key);
+      }
+    });
   }
 
   /** Returns the reasons of the crashes at or after the given time, by service. */

@@ -160,20 +160,17 @@ public record DrainedServices(Map<String, Drain> drains) {
     }
     return entriesOf(service, products).stream()
         .sorted()
-        .flatMap(
-            entry ->
-                Stream.ofNullable(drains.get(entry)).filter(drain -> filter.test(entry, drain)))
+        .flatMap(entry ->
+            Stream.ofNullable(drains.get(entry)).filter(drain -> filter.test(entry, drain)))
         .filter(drain -> drain.owner.mayChange(owner))
-        .reduce(
-            (one, other) ->
-                new Drain(
-                    one.since.isBefore(other.since) ? one.since : other.since,
-                    other.reason.isEmpty() ? one.reason : other.reason,
-                    one.owner))
-        .or(
-            () ->
-                Optional.ofNullable(drains.get(LocalServices.SHUTDOWN))
-                    .filter(drain -> filter.test(LocalServices.ALL, drain)));
+        .reduce((one, other) ->
+            new Drain(
+                one.since.isBefore(other.since) ? one.since : other.since,
+                other.reason.isEmpty() ? one.reason : other.reason,
+                one.owner))
+        .or(() ->
+            Optional.ofNullable(drains.get(LocalServices.SHUTDOWN))
+                .filter(drain -> filter.test(LocalServices.ALL, drain)));
   }
 
   /**
@@ -198,12 +195,11 @@ public record DrainedServices(Map<String, Drain> drains) {
     from.drains.keySet().stream()
         .filter(entry -> !to.drains.containsKey(entry))
         .forEach(merged::remove);
-    to.drains.forEach(
-        (entry, drain) -> {
-          if (!drain.equals(from.drains.get(entry))) {
-            merged.put(entry, drain);
-          }
-        });
+    to.drains.forEach((entry, drain) -> {
+      if (!drain.equals(from.drains.get(entry))) {
+        merged.put(entry, drain);
+      }
+    });
     return new DrainedServices(merged);
   }
 }

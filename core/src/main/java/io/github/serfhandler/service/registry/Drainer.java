@@ -191,11 +191,10 @@ public final class Drainer {
    * @throws NotAllowedException if the client may not change every matching instance
    */
   public void drain(String service, String reason, Owner by) {
-    services.update(
-        () -> {
-          requireMayChange(service, by);
-          drains.add(List.of(service), reason, announcer.report().known(), by);
-        });
+    services.update(() -> {
+      requireMayChange(service, by);
+      drains.add(List.of(service), reason, announcer.report().known(), by);
+    });
   }
 
   /**
@@ -206,23 +205,22 @@ public final class Drainer {
    * @throws NotAllowedException if the sender may not change the service
    */
   public void setMaintenance(String id, boolean isEnabled, String reason, Owner by) {
-    services.update(
-        () -> {
-          Registration found = registrations.find(id);
-          if (found == null) {
-            throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
-          }
-          if (isEnabled) {
-            requireMayChange(found.endpoint(), by);
-            String entry =
-                registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
-            drains.add(List.of(entry), reason, announcer.report().known(), by);
-          } else {
-            // This also ends a drain of all ports, which may apply to instances of other owners.
-            requireMayChange(drains.coversAllPorts(found) ? found.name() : found.endpoint(), by);
-            drains.remove(found, by);
-          }
-        });
+    services.update(() -> {
+      Registration found = registrations.find(id);
+      if (found == null) {
+        throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
+      }
+      if (isEnabled) {
+        requireMayChange(found.endpoint(), by);
+        String entry =
+            registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
+        drains.add(List.of(entry), reason, announcer.report().known(), by);
+      } else {
+        // This also ends a drain of all ports, which may apply to instances of other owners.
+        requireMayChange(drains.coversAllPorts(found) ? found.name() : found.endpoint(), by);
+        drains.remove(found, by);
+      }
+    });
   }
 
   /**
@@ -232,20 +230,19 @@ public final class Drainer {
    * @throws NotAllowedException if the client may not change all of the services
    */
   public void drainEach(boolean isDrained, String reason, Owner by) {
-    services.update(
-        () -> {
-          requireMayChange(LocalServices.ALL, by);
-          List<String> entries = new ArrayList<>();
-          registrations.effective().forEach(one -> entries.add(one.endpoint()));
-          if (by.equals(Owner.ANYBODY)) {
-            entries.add(LocalServices.APPLICATIONS);
-          }
-          if (isDrained) {
-            drains.add(entries, reason, announcer.report().known(), by);
-          } else {
-            drains.remove(entries, by);
-          }
-        });
+    services.update(() -> {
+      requireMayChange(LocalServices.ALL, by);
+      List<String> entries = new ArrayList<>();
+      registrations.effective().forEach(one -> entries.add(one.endpoint()));
+      if (by.equals(Owner.ANYBODY)) {
+        entries.add(LocalServices.APPLICATIONS);
+      }
+      if (isDrained) {
+        drains.add(entries, reason, announcer.report().known(), by);
+      } else {
+        drains.remove(entries, by);
+      }
+    });
   }
 
   /**
@@ -263,22 +260,20 @@ public final class Drainer {
    *     user drained the service
    */
   public void undrain(String service, Owner by) {
-    services.update(
-        () -> {
-          // This also ends drains that cover all ports.
-          requireMayChange(ServiceTags.withoutPort(service), by);
-          drains.remove(List.of(service), by);
-        });
+    services.update(() -> {
+      // This also ends drains that cover all ports.
+      requireMayChange(ServiceTags.withoutPort(service), by);
+      drains.remove(List.of(service), by);
+    });
   }
 
   /** Ends the drain that a shutdown has left behind, and keeps those of operators. */
   public void endShutdown() {
-    services.update(
-        () -> {
-          if (drains.now().entries().contains(LocalServices.SHUTDOWN)) {
-            drains.change(present -> present.without(LocalServices.SHUTDOWN::equals));
-          }
-        });
+    services.update(() -> {
+      if (drains.now().entries().contains(LocalServices.SHUTDOWN)) {
+        drains.change(present -> present.without(LocalServices.SHUTDOWN::equals));
+      }
+    });
   }
 
   /** Ends all drains, both of the node and of individual services. */
@@ -323,18 +318,15 @@ public final class Drainer {
    * whole node.
    */
   public Optional<Listing.Check> maintenance(LocalService service) {
-    return services.compute(
-        () -> {
-          Registration found = registrations.find(service.id());
-          if (found == null || isNodeDrained()) {
-            return Optional.ofNullable(found).flatMap(drains::check);
-          }
-          return drains // For compatibility, this includes a drain of all applications.
-              .of(found)
-              .map(
-                  drain ->
-                      Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
-        });
+    return services.compute(() -> {
+      Registration found = registrations.find(service.id());
+      if (found == null || isNodeDrained()) {
+        return Optional.ofNullable(found).flatMap(drains::check);
+      }
+      return drains // For compatibility, this includes a drain of all applications.
+          .of(found)
+          .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
+    });
   }
 
   /**

@@ -203,10 +203,9 @@ final class Drains {
   Optional<Listing.Check> nodeCheck(boolean withApplications) {
     return drained
         .ofNode()
-        .or(
-            () ->
-                Optional.ofNullable(
-                    withApplications ? drained.drains().get(LocalServices.APPLICATIONS) : null))
+        .or(() ->
+            Optional.ofNullable(
+                withApplications ? drained.drains().get(LocalServices.APPLICATIONS) : null))
         .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
@@ -335,19 +334,18 @@ final class Drains {
   /** Applies what a write has found in the file, and keeps the changes that were made meanwhile. */
   private void written(
       DrainedServices own, DrainedServices next, DrainedServices inFile, boolean isReloaded) {
-    registry.update(
-        () -> {
-          saved = inFile;
-          if (isReloaded) {
-            // The file may be touched without a change: undrain does so after the restart of a
-            // service that was not drained.
-            expectRestarts();
-          }
-          if (isReloaded || !next.equals(own)) {
-            set(next.withChanges(own, drained));
-            registry.changed();
-          }
-        });
+    registry.update(() -> {
+      saved = inFile;
+      if (isReloaded) {
+        // The file may be touched without a change: undrain does so after the restart of a
+        // service that was not drained.
+        expectRestarts();
+      }
+      if (isReloaded || !next.equals(own)) {
+        set(next.withChanges(own, drained));
+        registry.changed();
+      }
+    });
   }
 
   /** Changes which services are drained. The change applies even if it cannot be saved. */
@@ -368,11 +366,10 @@ final class Drains {
     Set<String> entries = services.stream().map(registrations::full).collect(Collectors.toSet());
     Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     Drain drain = new Drain(now, CheckResult.of(HealthStatus.CRITICAL, reason).output(), by);
-    change(
-        present -> {
-          requireMayChange(present, entries::contains, by);
-          return withoutOldest(present, known, by).with(entries, drain);
-        });
+    change(present -> {
+      requireMayChange(present, entries::contains, by);
+      return withoutOldest(present, known, by).with(entries, drain);
+    });
   }
 
   /** Drains the node until the next daemon starts. */
@@ -418,11 +415,10 @@ final class Drains {
 
   private void remove(List<String> services, boolean withIds, Owner by) {
     Predicate<String> same = entriesOf(services, withIds);
-    change(
-        present -> {
-          requireMayChange(present, same, by);
-          return present.without(same);
-        });
+    change(present -> {
+      requireMayChange(present, same, by);
+      return present.without(same);
+    });
   }
 
   private void requireMayChange(DrainedServices present, Predicate<String> filter, Owner by) {
@@ -500,7 +496,7 @@ final class Drains {
    * the new settings.
    */
   void moveConfigured(Set<String> announced) {
-    if (!registrations.checks.isMonitored() || registrations.products().isEmpty()) {
+    if (!registrations.checks.isMonitored() || !registrations.hasCurrentProducts()) {
       return; // A command may have newer settings than the daemon that announces the services.
     }
     List<Registration> all = registrations.all();

@@ -172,9 +172,8 @@ final class FailOpenPolicy {
 
   private static boolean hasFailedBefore(Registration service, Instant time) {
     return service.checks.all().stream()
-        .anyMatch(
-            check ->
-                check.status() == HealthStatus.CRITICAL && check.state().since().isBefore(time));
+        .anyMatch(check ->
+            check.status() == HealthStatus.CRITICAL && check.state().since().isBefore(time));
   }
 
   /** Returns the nanoseconds until {@link #update} has to be called again. */

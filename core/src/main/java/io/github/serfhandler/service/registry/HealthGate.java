@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * Verifies that what this node served before a change, such as a configuration update, is served
- * again. Thread-safe.
+ * again. Confined to the thread that observes the change.
  *
  * <p>The baseline is the number of instances of each service that were in rotation. The gate passes
  * when as many are in rotation again, and each check has passed since the change. For example, if
@@ -50,7 +50,6 @@ public final class HealthGate {
   private final LocalServices services;
   private final HealthBaseline before;
 
-  // The lock of this gate guards the following fields. It is taken before that of the registry.
   private final Map<String, Service> observed = new HashMap<>();
 
   private Set<String> stopped = Set.of();
@@ -124,12 +123,12 @@ public final class HealthGate {
   }
 
   /** Ignores the services that the change is meant to stop, given as {@code PRODUCT/SERVICE}. */
-  public synchronized void acceptStopped(Set<String> names) {
+  public void acceptStopped(Set<String> names) {
     stopped = Set.copyOf(names);
   }
 
   /** Records that the change was rolled back. The gate then waits for the whole baseline. */
-  public synchronized void rolledBack() {
+  public void rolledBack() {
     isRollback = true;
     stopped = Set.of();
   }
@@ -138,7 +137,7 @@ public final class HealthGate {
    * Starts the evaluation once the change or its rollback has taken effect. All checks are rerun
    * shortly, and only the new results apply.
    */
-  public synchronized void begin() {
+  public void begin() {
     begunAt = services.checkLoop().restartAll();
     changeStart = isRollback ? begunAt : changeStart;
     hasBegun = true;
@@ -146,7 +145,7 @@ public final class HealthGate {
   }
 
   /** Returns whether the last {@link #result} saw a service's check that has passed. */
-  public synchronized boolean isChecked() {
+  public boolean isChecked() {
     return isChecked;
   }
 
@@ -156,7 +155,7 @@ public final class HealthGate {
    *
    * @param isUsed whether something on this node uses the change; if not, a job may end
    */
-  public synchronized Result result(boolean isUsed) {
+  public Result result(boolean isUsed) {
     // No check result may arrive between the view and the restarts that it leads to.
     return hasBegun ? services.compute(() -> evaluate(services.health(), isUsed)) : Result.HEALTHY;
   }

@@ -103,7 +103,7 @@ public final class LocalServices {
   private final Drainer drainer;
   private final CheckLoop checkLoop;
   private final CheckRequests checkRequests;
-  private final RegistryWriter writer;
+  final RegistryWriter writer;
   private final RegistryCommit commit;
 
   @GuardedBy("this")
@@ -214,6 +214,7 @@ public final class LocalServices {
     drains.open(store, confDir);
     commit.open(store, confDir);
     tags.open(store, confDir);
+    tags.assumeProducts();
     if (old == null && last.isOfEarlierBoot()) {
       registrar.deregisterContainers(); // Otherwise they would stay for as long as Docker is down.
     }
@@ -239,7 +240,6 @@ public final class LocalServices {
 
   /** Returns the current warnings. The calling task runs again after a write has failed. */
   synchronized RegistryWarnings warnings() {
-    writer.failedWrites.track();
     return RegistryWarnings.of(announcer.report(), announcer.address);
   }
 
@@ -299,13 +299,10 @@ public final class LocalServices {
   public CompletableFuture<String> saving(Runnable change, Duration timeout) {
     CompletableFuture<@Nullable Void> saved = writer.saving(change);
     return (saved.isDone() ? saved : saved.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
-        .handle(
-            (done, error) ->
-                error == null
-                    ? ""
-                    : error instanceof TimeoutException
-                        ? STALLED
-                        : String.valueOf(error.getMessage()));
+        .handle((done, error) ->
+            error == null
+                ? ""
+                : error instanceof TimeoutException ? STALLED : String.valueOf(error.getMessage()));
   }
 
   /**
@@ -316,14 +313,13 @@ public final class LocalServices {
    *     block
    */
   void startMonitoring(Runnable task, Runnable recordTask) {
-    writer.background.exclusively(
-        () -> {
-          synchronized (this) {
-            commit.recover();
-            onChange(task, recordTask);
-            useJournal(true);
-          }
-        });
+    writer.background.exclusively(() -> {
+      synchronized (this) {
+        commit.recover();
+        onChange(task, recordTask);
+        useJournal(true);
+      }
+    });
     DiskAccess.forbidUnder(this);
   }
 
@@ -526,6 +522,7 @@ public final class LocalServices {
     List<LocalService> resolved =
         configured.stream().map(one -> DefinitionResolver.restore(one, addresses)).toList();
     registrations.configure(resolved).forEach(tags::withdraw);
+    tags.assumeProducts();
     announcer.newSettings(isAttached());
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {

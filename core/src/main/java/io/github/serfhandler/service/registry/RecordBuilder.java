@@ -66,21 +66,20 @@ record RecordBuilder(
     Set<Registration> guests = registrations.guests();
 
     Predicate<Registration> isShadowed = tags.shadowed();
-    states.forEach(
-        (service, state) -> {
-          if (guests.contains(service) && service.service.port() > 0) {
-            return;
-          }
-          ServiceRegistration found = inTags.get(service.endpoint());
-          boolean hasProduct = !service.resolved().product().isEmpty();
-          if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
-            registered
-                .computeIfAbsent(
-                    found == null ? service.endpoint() : found.toString(),
-                    endpoint -> new ArrayList<>())
-                .add(service);
-          }
-        });
+    states.forEach((service, state) -> {
+      if (guests.contains(service) && service.service.port() > 0) {
+        return;
+      }
+      ServiceRegistration found = inTags.get(service.endpoint());
+      boolean hasProduct = !service.resolved().product().isEmpty();
+      if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
+        registered
+            .computeIfAbsent(
+                found == null ? service.endpoint() : found.toString(),
+                endpoint -> new ArrayList<>())
+            .add(service);
+      }
+    });
     SortedMap<String, RecordedService> services = new TreeMap<>();
     Set<String> own = tags.ownOrWithdrawn();
     own.addAll(tagPlan.own().services());
@@ -91,56 +90,52 @@ record RecordBuilder(
       }
     }
 
-    registered.forEach(
-        (endpoint, all) -> {
-          SharedAddress shared = SharedAddress.of(all, states, drains::isInMaintenance);
-          Registration worst = shared.representative();
-          ServiceRegistration found = inTags.get(worst.endpoint());
-          boolean isPending = shared.state() == TagPlan.State.PENDING;
-          boolean isNew = worst.checks.isUnreported() || (isPending && worst.hasStaleTagEntry);
-          boolean isDown =
-              isPending ? isNew || (found != null && found.down()) : shared.state().isDown();
-          InstanceMetadata metadata =
-              shared.described().stream()
-                  .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
-                  .map(one -> one.metadata(address))
-                  .reduce(RecordBuilder::mergeMetadata)
-                  .orElse(InstanceMetadata.NONE);
-          boolean hasNotWorked =
-              found == null
-                  || found.starting()
-                  || tagPlan.own().starting().contains(worst.endpoint());
-          boolean isDrainedAndHealthy =
-              drains.of(worst).isPresent() && worst.checks.worst().isHealthy();
-          boolean isStarting =
-              (wasStarting.test(endpoint) && hasNotWorked && !isDrainedAndHealthy)
-                  || isNew
-                  || excluded.contains(worst.endpoint());
-          List<Registration> listed =
-              all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
-          boolean isInMaintenance =
-              isDown
-                  && (listed.contains(worst)
-                      ? drains.isInMaintenance(worst)
-                      : drains.isInMaintenance(worst.inCatalog(), Owner.OPERATOR));
-          // Workers of several owners share the entry, and each needs its own health.
-          List<Registration> ids = worst.service.port() == 0 && !listed.isEmpty() ? all : listed;
-          Listing listing = new Listing(entries(ids, guests), isInMaintenance);
-          CheckProfile profile =
-              CheckProfiles.of(
-                  listed.stream().map(one -> one.service).toList(),
-                  isDown && listed.contains(worst) && report.isStandby(worst));
-          RecordedService service =
-              recorded(
-                  report.state(worst),
-                  isDown,
-                  isStarting,
-                  found != null,
-                  metadata.with(listing).with(profile));
-          services.put(
-              endpoint,
-              worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
-        });
+    registered.forEach((endpoint, all) -> {
+      SharedAddress shared = SharedAddress.of(all, states, drains::isInMaintenance);
+      Registration worst = shared.representative();
+      ServiceRegistration found = inTags.get(worst.endpoint());
+      boolean isPending = shared.state() == TagPlan.State.PENDING;
+      boolean isNew = worst.checks.isUnreported() || (isPending && worst.hasStaleTagEntry);
+      boolean isDown =
+          isPending ? isNew || (found != null && found.down()) : shared.state().isDown();
+      InstanceMetadata metadata =
+          shared.described().stream()
+              .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
+              .map(one -> one.metadata(address))
+              .reduce(RecordBuilder::mergeMetadata)
+              .orElse(InstanceMetadata.NONE);
+      boolean hasNotWorked =
+          found == null || found.starting() || tagPlan.own().starting().contains(worst.endpoint());
+      boolean isDrainedAndHealthy =
+          drains.of(worst).isPresent() && worst.checks.worst().isHealthy();
+      boolean isStarting =
+          (wasStarting.test(endpoint) && hasNotWorked && !isDrainedAndHealthy)
+              || isNew
+              || excluded.contains(worst.endpoint());
+      List<Registration> listed =
+          all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
+      boolean isInMaintenance =
+          isDown
+              && (listed.contains(worst)
+                  ? drains.isInMaintenance(worst)
+                  : drains.isInMaintenance(worst.inCatalog(), Owner.OPERATOR));
+      // Workers of several owners share the entry, and each needs its own health.
+      List<Registration> ids = worst.service.port() == 0 && !listed.isEmpty() ? all : listed;
+      Listing listing = new Listing(entries(ids, guests), isInMaintenance);
+      CheckProfile profile =
+          CheckProfiles.of(
+              listed.stream().map(one -> one.service).toList(),
+              isDown && listed.contains(worst) && report.isStandby(worst));
+      RecordedService service =
+          recorded(
+              report.state(worst),
+              isDown,
+              isStarting,
+              found != null,
+              metadata.with(listing).with(profile));
+      services.put(
+          endpoint, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
+    });
     return Collections.unmodifiableSortedMap(services);
   }
 
@@ -152,12 +147,11 @@ record RecordBuilder(
       return List.of(entry(listed.get(0), /* hasLabels= */ false));
     }
     return listed.stream()
-        .map(
-            one ->
-                withState(
-                    entry(one, /* hasLabels= */ !guests.contains(one)),
-                    states.get(one) == TagPlan.State.HEALTHY,
-                    report.state(one)))
+        .map(one ->
+            withState(
+                entry(one, /* hasLabels= */ !guests.contains(one)),
+                states.get(one) == TagPlan.State.HEALTHY,
+                report.state(one)))
         .toList();
   }
 
@@ -174,11 +168,10 @@ record RecordBuilder(
     String reason =
         SafeText.shorten(LegacyReasons.write(StateReport.downReason(state)), Listing.MAX_NOTE);
     List<Listing.Check> checks = new ArrayList<>(entry.checks());
-    checks.replaceAll(
-        check ->
-            isInRotation
-                ? check.isCritical() ? check.with(Listing.Check.PASSING, "") : check
-                : check.isOfNode() ? check : check.with(Listing.Check.CRITICAL, reason));
+    checks.replaceAll(check ->
+        isInRotation
+            ? check.isCritical() ? check.with(Listing.Check.PASSING, "") : check
+            : check.isOfNode() ? check : check.with(Listing.Check.CRITICAL, reason));
     return new Listing.Entry(
         entry.id(), entry.name(), entry.hasAddress(), checks, entry.unused(), entry.labels());
   }

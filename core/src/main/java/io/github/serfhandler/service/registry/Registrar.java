@@ -127,39 +127,36 @@ public final class Registrar {
    *     restart of the engine. That container is deregistered, and keeps its drain
    */
   public boolean registerContainer(LocalService wanted, boolean ownsPort) {
-    return services.compute(
-        () -> {
-          LocalService service = withSeparateChecks(wanted, Owner.DOCKER);
-          Registration old = registrations.find(service.id());
-          if (old != null && old.isContainer() && old.service.equals(service)) {
-            return false;
-          }
-          for (Registration other : registrations.at(registrations.resolved(service).toString())) {
-            if (ownsPort && !other.equals(old) && other.service.isUdp() == service.isUdp()) {
-              boolean unused = deregisterContainer(other.id());
-            }
-          }
-          List<Registration> replaced = registrations.replacedBy(service, Owner.DOCKER);
-          register(service, Owner.DOCKER);
-          replaced.stream()
-              .filter(one -> !one.isContainer())
-              .forEach(one -> logEviction(one, service, "a container has the same ID or address"));
-          return true;
-        });
+    return services.compute(() -> {
+      LocalService service = withSeparateChecks(wanted, Owner.DOCKER);
+      Registration old = registrations.find(service.id());
+      if (old != null && old.isContainer() && old.service.equals(service)) {
+        return false;
+      }
+      for (Registration other : registrations.at(registrations.resolved(service).toString())) {
+        if (ownsPort && !other.equals(old) && other.service.isUdp() == service.isUdp()) {
+          boolean unused = deregisterContainer(other.id());
+        }
+      }
+      List<Registration> replaced = registrations.replacedBy(service, Owner.DOCKER);
+      register(service, Owner.DOCKER);
+      replaced.stream()
+          .filter(one -> !one.isContainer())
+          .forEach(one -> logEviction(one, service, "a container has the same ID or address"));
+      return true;
+    });
   }
 
   /** Passes the drain of a renamed container's service to its new ID, which is one of these. */
   public void passDrain(String id, Set<String> newIds) {
-    services.update(
-        () -> {
-          Registration old = registrations.find(id);
-          if (old != null && !newIds.contains(id)) {
-            registrations.at(old.endpoint()).stream()
-                .filter(
-                    one -> newIds.contains(one.id()) && one.service.isUdp() == old.service.isUdp())
-                .forEach(one -> drains.rename(old, one));
-          }
-        });
+    services.update(() -> {
+      Registration old = registrations.find(id);
+      if (old != null && !newIds.contains(id)) {
+        registrations.at(old.endpoint()).stream()
+            .filter(one -> newIds.contains(one.id()) && one.service.isUdp() == old.service.isUdp())
+            .forEach(one -> drains.rename(old, one));
+      }
+    });
   }
 
   /** Returns the IDs of the services of containers. */
@@ -172,11 +169,10 @@ public final class Registrar {
 
   /** Removes the service of a container. Returns false if there is none with this ID. */
   public boolean deregisterContainer(String id) {
-    return services.compute(
-        () -> {
-          Registration found = registrations.find(id);
-          return found != null && found.isContainer() && remove(id);
-        });
+    return services.compute(() -> {
+      Registration found = registrations.find(id);
+      return found != null && found.isContainer() && remove(id);
+    });
   }
 
   /** Removes the services of all containers. */
@@ -202,32 +198,29 @@ public final class Registrar {
 
   /** Notes that the container of a service has crashed, which fails a {@link HealthGate}. */
   public void crashed(String id, String reason) {
-    services.update(
-        () -> {
-          Registration found = registrations.find(id);
-          if (found != null && drains.of(found).isEmpty()) {
-            failures.accept(found.name());
-            registrations.crashes =
-                registrations.crashes.with(found.name(), reason, services.now());
-          }
-        });
+    services.update(() -> {
+      Registration found = registrations.find(id);
+      if (found != null && drains.of(found).isEmpty()) {
+        failures.accept(found.name());
+        registrations.crashes = registrations.crashes.with(found.name(), reason, services.now());
+      }
+    });
   }
 
   /** Returns a service with the checks that were registered separately for the same ID. */
   public LocalService withSeparateChecks(LocalService service, Owner by) {
-    return services.compute(
-        () -> {
-          Registration old = registrations.find(service.id());
-          List<CheckSpec> checks = new ArrayList<>(service.checks());
-          List<CheckSpec> inherited =
-              old != null && old.passesStateTo(by) ? old.service.checks() : List.of();
-          for (CheckSpec check : inherited) {
-            if (check.options().separate() && !service.hasCheck(check.id())) {
-              checks.add(check);
-            }
-          }
-          return service.with(checks);
-        });
+    return services.compute(() -> {
+      Registration old = registrations.find(service.id());
+      List<CheckSpec> checks = new ArrayList<>(service.checks());
+      List<CheckSpec> inherited =
+          old != null && old.passesStateTo(by) ? old.service.checks() : List.of();
+      for (CheckSpec check : inherited) {
+        if (check.options().separate() && !service.hasCheck(check.id())) {
+          checks.add(check);
+        }
+      }
+      return service.with(checks);
+    });
   }
 
   /**
@@ -341,28 +334,27 @@ public final class Registrar {
    */
   public void move(
       String id, String host, @Nullable InetAddress address, Predicate<LocalService> isAllowed) {
-    services.update(
-        () -> {
-          Registration old = registrations.find(id);
-          if (old == null
-              || !old.service.details().address().equals(host)
-              || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
-            return;
-          }
-          LocalService service = old.service.at(address);
-          if (old.isWithoutToken() && !isAllowed.test(service)) {
-            return;
-          }
-          Registration moved = registrations.move(old, service);
-          LOG.log(
-              Level.INFO,
-              old.isUnresolved()
-                  ? "resolved the host name of %s".formatted(moved)
-                  : "%s moved to %s, because its host name resolves to a new address"
-                      .formatted(old, moved));
-          drains.handOver(old.endpoint(), moved.endpoint());
-          services.changed();
-        });
+    services.update(() -> {
+      Registration old = registrations.find(id);
+      if (old == null
+          || !old.service.details().address().equals(host)
+          || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
+        return;
+      }
+      LocalService service = old.service.at(address);
+      if (old.isWithoutToken() && !isAllowed.test(service)) {
+        return;
+      }
+      Registration moved = registrations.move(old, service);
+      LOG.log(
+          Level.INFO,
+          old.isUnresolved()
+              ? "resolved the host name of %s".formatted(moved)
+              : "%s moved to %s, because its host name no longer has the earlier address, or that one accepts no connections"
+                  .formatted(old, moved));
+      drains.handOver(old.endpoint(), moved.endpoint());
+      services.changed();
+    });
   }
 
   /** Calls {@link #deregister(String, Owner)} as a trusted client. */
@@ -378,16 +370,15 @@ public final class Registrar {
    * @throws NotAllowedException if another user registered the service
    */
   public boolean deregister(String id, Owner by) {
-    return services.compute(
-        () -> {
-          Registration found = registrations.find(id);
-          if (found != null) {
-            Registrations.requireMayChange(found, id, by);
-          }
-          boolean isKnown = remove(id);
-          registrations.requireSaved();
-          return isKnown;
-        });
+    return services.compute(() -> {
+      Registration found = registrations.find(id);
+      if (found != null) {
+        Registrations.requireMayChange(found, id, by);
+      }
+      boolean isKnown = remove(id);
+      registrations.requireSaved();
+      return isKnown;
+    });
   }
 
   /** Removes a service, and returns false if it is unknown. Call it in a transaction. */
@@ -408,8 +399,16 @@ public final class Registrar {
             .noneMatch(one -> one.owner().mayChange(removed.owner()));
     if (removed.service.port() > 0 && isAnnounced && isLast) {
       tags.forgetDown(endpoint);
-      if (drains.now().entries().contains(endpoint)) {
-        drains.change(now -> now.without(endpoint::equals));
+      // A saved drain names the product, which is unknown until the Serf agent has responded.
+      boolean lacksProduct = endpoint.indexOf('/') < 0 && !removed.isWithoutToken();
+      Predicate<String> isOwn =
+          entry ->
+              entry.equals(endpoint)
+                  || (lacksProduct
+                      && entry.endsWith("/" + endpoint)
+                      && registrations.at(entry).isEmpty());
+      if (drains.now().entries().stream().anyMatch(isOwn)) {
+        drains.change(now -> now.without(isOwn));
       }
     }
     services.changedByRequest();
@@ -424,22 +423,20 @@ public final class Registrar {
    * @throws NotAllowedException if another user registered the service
    */
   public void addCheck(String serviceId, CheckSpec check, Owner by) {
-    services.update(
-        () -> {
-          LocalService node = LocalService.node(List.of(), by);
-          Registration found = registrations.find(serviceId.isEmpty() ? node.id() : serviceId);
-          if (found == null && !serviceId.isEmpty()) {
-            throw new IllegalArgumentException("unknown service " + SafeText.quote(serviceId));
-          } else if (found != null) {
-            Registrations.requireMayChange(found, serviceId, by);
-          }
-          LocalService changed = found == null ? node : found.service;
-          List<CheckSpec> specs = new ArrayList<>(changed.checks());
-          specs.removeIf(spec -> spec.id().equals(check.id()));
-          specs.add(check.asSeparate());
-          register(
-              changed.with(specs), found == null ? by : found.owner(), check.asSeparate()::equals);
-        });
+    services.update(() -> {
+      LocalService node = LocalService.node(List.of(), by);
+      Registration found = registrations.find(serviceId.isEmpty() ? node.id() : serviceId);
+      if (found == null && !serviceId.isEmpty()) {
+        throw new IllegalArgumentException("unknown service " + SafeText.quote(serviceId));
+      } else if (found != null) {
+        Registrations.requireMayChange(found, serviceId, by);
+      }
+      LocalService changed = found == null ? node : found.service;
+      List<CheckSpec> specs = new ArrayList<>(changed.checks());
+      specs.removeIf(spec -> spec.id().equals(check.id()));
+      specs.add(check.asSeparate());
+      register(changed.with(specs), found == null ? by : found.owner(), check.asSeparate()::equals);
+    });
   }
 
   /**
@@ -449,21 +446,20 @@ public final class Registrar {
    * @throws NotAllowedException if the check belongs to another user
    */
   public boolean removeCheck(String checkId, Owner by) {
-    return services.compute(
-        () -> {
-          List<Registration> found = registrations.withCheck(checkId, by);
-          for (Registration one : found) {
-            List<CheckSpec> specs = new ArrayList<>(one.service.checks());
-            specs.removeIf(spec -> spec.id().equals(checkId));
-            if (one.service.isNode() && specs.isEmpty()) {
-              boolean unused = deregister(one.id());
-            } else {
-              register(one.service.with(specs), one.owner(), any -> false);
-            }
-          }
-          registrations.requireSaved();
-          return !found.isEmpty();
-        });
+    return services.compute(() -> {
+      List<Registration> found = registrations.withCheck(checkId, by);
+      for (Registration one : found) {
+        List<CheckSpec> specs = new ArrayList<>(one.service.checks());
+        specs.removeIf(spec -> spec.id().equals(checkId));
+        if (one.service.isNode() && specs.isEmpty()) {
+          boolean unused = deregister(one.id());
+        } else {
+          register(one.service.with(specs), one.owner(), any -> false);
+        }
+      }
+      registrations.requireSaved();
+      return !found.isEmpty();
+    });
   }
 
   /**
@@ -471,11 +467,10 @@ public final class Registrar {
    * TTLs.
    */
   public void startAcceptingReports() {
-    services.update(
-        () -> {
-          registrations.checks.restartTtls();
-          services.changed();
-        });
+    services.update(() -> {
+      registrations.checks.restartTtls();
+      services.changed();
+    });
   }
 
   /**
@@ -486,16 +481,15 @@ public final class Registrar {
    * @return false if the check is unknown
    */
   public boolean suspendTtl(String checkId, HealthStatus status) {
-    return services.compute(
-        () -> {
-          CheckResult result = CheckResult.reported(status, "the status was copied from Consul");
-          List<Registration> owners = registrations.withCheck(checkId, Owner.OPERATOR);
-          owners.forEach(
-              one -> registrations.checks.suspendTtl(one, checkId, result, Duration.ofDays(1)));
-          services.changedByRequest();
-          owners.forEach(registrations.reports::save);
-          return !owners.isEmpty();
-        });
+    return services.compute(() -> {
+      CheckResult result = CheckResult.reported(status, "the status was copied from Consul");
+      List<Registration> owners = registrations.withCheck(checkId, Owner.OPERATOR);
+      owners.forEach(
+          one -> registrations.checks.suspendTtl(one, checkId, result, Duration.ofDays(1)));
+      services.changedByRequest();
+      owners.forEach(registrations.reports::save);
+      return !owners.isEmpty();
+    });
   }
 
   /**
@@ -507,25 +501,24 @@ public final class Registrar {
    *     it
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {
-    return services.compute(
-        () -> {
-          boolean isChanged = false;
-          List<Registration> owners = registrations.withCheck(checkId, by);
-          if (owners.isEmpty()) {
-            return false;
-          }
-          // Another service may have a check of another kind with this ID.
-          List<Registration> reporting =
-              owners.stream().filter(one -> one.service.hasTtlCheck(checkId)).toList();
-          for (Registration one : reporting.isEmpty() ? owners : reporting) {
-            isChanged |=
-                registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
-          }
-          if (isChanged) {
-            services.changedByRequest();
-          }
-          reporting.forEach(registrations.reports::save);
-          return true;
-        });
+    return services.compute(() -> {
+      boolean isChanged = false;
+      List<Registration> owners = registrations.withCheck(checkId, by);
+      if (owners.isEmpty()) {
+        return false;
+      }
+      // Another service may have a check of another kind with this ID.
+      List<Registration> reporting =
+          owners.stream().filter(one -> one.service.hasTtlCheck(checkId)).toList();
+      for (Registration one : reporting.isEmpty() ? owners : reporting) {
+        isChanged |=
+            registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
+      }
+      if (isChanged) {
+        services.changedByRequest();
+      }
+      reporting.forEach(registrations.reports::save);
+      return true;
+    });
   }
 }

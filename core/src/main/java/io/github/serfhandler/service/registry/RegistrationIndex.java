@@ -29,11 +29,10 @@ final class RegistrationIndex {
   private final Groups byCheck =
       new Groups(one -> one.service.checks().stream().map(CheckSpec::id).distinct().toList());
   private final Groups byTrustedProduct =
-      new Groups(
-          one ->
-              one.isWithoutToken() || one.isContainer() || one.service.product().isEmpty()
-                  ? List.of()
-                  : ofService(one, one.service.product()));
+      new Groups(one ->
+          one.isWithoutToken() || one.isContainer() || one.service.product().isEmpty()
+              ? List.of()
+              : ofService(one, one.service.product()));
   private final List<Groups> indexes =
       List.of(byEndpoint, byName, nodes, byCheck, byTrustedProduct);
 

@@ -80,6 +80,7 @@ final class Registrations {
   Crashes crashes = Crashes.NONE;
 
   private List<String> products = List.of();
+  private boolean areProductsAssumed;
   private boolean isSigning;
 
   /** The product assigned to each service that was registered without one, by service name. */
@@ -163,6 +164,11 @@ final class Registrations {
    *     {@code svc}
    */
   void setProducts(List<String> names, Set<String> announced) {
+    if (areProductsAssumed) {
+      areProductsAssumed = false;
+      products = List.of();
+      assignedProducts.clear();
+    }
     boolean isNew = !products.isEmpty() && !products.get(0).equals(names.get(0));
     products = List.copyOf(names);
     if (assignedProducts.size() >= MAX_ASSIGNED_PRODUCTS) {
@@ -178,11 +184,10 @@ final class Registrations {
       }
     }
     if (hasMoved) {
-      services.replaceAll(
-          one -> {
-            one.resolve(resolved(one.service));
-            return one;
-          });
+      services.replaceAll(one -> {
+        one.resolve(resolved(one.service));
+        return one;
+      });
     }
     List<String> elsewhere =
         all().stream()
@@ -196,6 +201,17 @@ final class Registrations {
           "%s is now the first product of this node: existing registrations (%s) keep their product, but new services without a product belong to %s; specify the product of each service, or list the previous product first"
               .formatted(names.get(0), String.join(", ", elsewhere), names.get(0)));
     }
+  }
+
+  /** Like {@link #setProducts}, for saved products. The next call of that method starts afresh. */
+  void assumeProducts(List<String> names, Set<String> announced) {
+    setProducts(names, announced);
+    areProductsAssumed = true;
+  }
+
+  /** Returns whether the Serf agent has confirmed the products. */
+  boolean hasCurrentProducts() {
+    return !products.isEmpty() && !areProductsAssumed;
   }
 
   private String assignedProduct(LocalService service, Set<String> announced) {
@@ -271,9 +287,8 @@ final class Registrations {
             .filter(one -> one.service.configured() && !one.isUnresolved())
             .collect(Collectors.groupingBy(Registration::endpoint));
     return all.stream()
-        .filter(
-            one ->
-                !one.isNode && !isHidden(one, configured.getOrDefault(one.endpoint(), List.of())))
+        .filter(one ->
+            !one.isNode && !isHidden(one, configured.getOrDefault(one.endpoint(), List.of())))
         .toList();
   }
 
@@ -305,11 +320,10 @@ final class Registrations {
     List<Registration> configured =
         same.stream().filter(other -> other.service.configured()).toList();
     return same.stream()
-        .anyMatch(
-            other ->
-                !other.equals(one)
-                    && !isHidden(other, configured)
-                    && other.owner().mayChange(one.owner()));
+        .anyMatch(other ->
+            !other.equals(one)
+                && !isHidden(other, configured)
+                && other.owner().mayChange(one.owner()));
   }
 
   /** Returns the services at an entry of the tag {@code svc}. */
@@ -390,15 +404,14 @@ final class Registrations {
 
   /** See {@link Registrar#forgetOwners}. */
   void forgetOwners(boolean hasUsers, boolean hasToken) {
-    services.replaceAll(
-        one -> {
-          Owner old = one.owner();
-          String user = hasUsers ? old.user() : "";
-          Owner owner = new Owner(old.isTrusted() && (hasToken || !user.isEmpty()), user);
-          return one.service.configured() || one.isContainer() || owner.equals(old)
-              ? one
-              : one.with(new Entry(one.service, owner), one.resolved());
-        });
+    services.replaceAll(one -> {
+      Owner old = one.owner();
+      String user = hasUsers ? old.user() : "";
+      Owner owner = new Owner(old.isTrusted() && (hasToken || !user.isEmpty()), user);
+      return one.service.configured() || one.isContainer() || owner.equals(old)
+          ? one
+          : one.with(new Entry(one.service, owner), one.resolved());
+    });
     save(RegistrationStore::invalidate);
   }
 

@@ -111,35 +111,32 @@ final class RegistryWriter {
 
   /** Saves these parts and all changed ones on the calling thread. Failures are only logged. */
   void flush(Part... parts) {
-    background.exclusively(
-        () -> {
-          registry.update(() -> changed.addAll(List.of(parts)));
-          write();
-        });
+    background.exclusively(() -> {
+      registry.update(() -> changed.addAll(List.of(parts)));
+      write();
+    });
   }
 
   private void write() {
     Map<Part, Runnable> writes = new LinkedHashMap<>();
     List<Waiter> waiting = new ArrayList<>();
-    registry.update(
-        () -> {
-          changed.forEach(part -> writes.put(part, part.prepareWrite()));
-          changed.clear();
-          waiting.addAll(waiters);
-          waiters.clear();
-        });
+    registry.update(() -> {
+      changed.forEach(part -> writes.put(part, part.prepareWrite()));
+      changed.clear();
+      waiting.addAll(waiters);
+      waiters.clear();
+    });
     Map<Part, RuntimeException> failures = new HashMap<>();
-    writes.forEach(
-        (part, write) -> {
-          try {
-            write.run();
-          } catch (StoreException e) {
-            failures.put(part, e);
-          } catch (RuntimeException e) {
-            LOG.log(Level.ERROR, "internal error while saving the services", e);
-            failures.put(part, e);
-          }
-        });
+    writes.forEach((part, write) -> {
+      try {
+        write.run();
+      } catch (StoreException e) {
+        failures.put(part, e);
+      } catch (RuntimeException e) {
+        LOG.log(Level.ERROR, "internal error while saving the services", e);
+        failures.put(part, e);
+      }
+    });
     if (!failures.isEmpty()) {
       failedWrites.fire();
     }

@@ -305,13 +305,12 @@ final class SavedReports implements RegistryWriter.Part {
   private static List<Report> reports(Registration service) {
     return service.checks.all().stream()
         .filter(CheckTracker::isTtl)
-        .map(
-            check ->
-                new Report(
-                    check.state(),
-                    check.isUnreported(),
-                    check.isAdded(),
-                    service.checks.awaitsFirstPass()))
+        .map(check ->
+            new Report(
+                check.state(),
+                check.isUnreported(),
+                check.isAdded(),
+                service.checks.awaitsFirstPass()))
         .toList();
   }
 

@@ -16,6 +16,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
@@ -47,6 +48,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -187,7 +189,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.statusFile = new StateFile(store, confDir, STATUS_FILE, LOG);
     this.privateFile =
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
-    this.names = new DefinitionResolver(services, InetAddress::getAllByName);
+    this.names =
+        new DefinitionResolver(
+            services, InetAddress::getAllByName, DefinitionResolver::isOpen, this::startLookup);
     this.begin = now;
     this.plans = new PassLimiter(services::now);
     this.changes = RateLimiter.every(TAG_INTERVAL_NANOS, BURST, /* maxDebt= */ 0, now);
@@ -197,6 +201,12 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.nextStatus = now;
     services.startMonitoring(this::changed, recorder::signal);
     services.checkRequests().onRequest(runner::wakeup);
+  }
+
+  private void startLookup(Runnable lookup) {
+    ExecutorService thread = scheduler.executor(Activity.SERVICE_LOOKUPS, 1);
+    thread.execute(lookup);
+    thread.shutdown();
   }
 
   /** Makes the checks run as soon as a port closes or opens. Call it before the first snapshot. */
@@ -284,6 +294,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
           check.spec,
           services.registrar().ownerOf(check.serviceId),
           services.checkLoop().advertisedEndpoint(check, address),
+          services.checkLoop().resolvedHosts(check),
           result -> finish(check, result));
     }
     try {
@@ -396,7 +407,6 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    * cannot run.
    */
   public List<Problem> problems() {
-    services.changes.track();
     List<Problem> found = new ArrayList<>();
     String missing = services.problem();
     if (!missing.isEmpty()) {
@@ -461,7 +471,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
               .because("its host name cannot be resolved")
               .fix("add the name to DNS, or register an IP address"));
     }
-    Set<String> stale = names.stale.get();
+    Set<String> stale = names.stale();
     if (!stale.isEmpty()) {
       found.add(
           Problem.warning(ProblemCode.ADDRESS_UNRESOLVED, "cannot resolve " + Names.of(stale))
@@ -476,20 +486,28 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
             .add(check.check().id());
       }
     }
-    unrunnable.forEach(
-        (reason, checks) ->
-            found.add(
-                Problem.warning(
-                        ProblemCode.CHECK_CANNOT_RUN,
-                        checks.size() == 1
-                            ? "the check " + checks.get(0) + " cannot run"
-                            : checks.size() + " checks cannot run")
-                    .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
-                    .fix("list the affected services: serf-handler checks")));
+    unrunnable.forEach((reason, checks) ->
+        found.add(
+            Problem.warning(
+                    ProblemCode.CHECK_CANNOT_RUN,
+                    checks.size() == 1
+                        ? "the check " + checks.get(0) + " cannot run"
+                        : checks.size() + " checks cannot run")
+                .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
+                .fix("list the affected services: serf-handler checks")));
     found.addAll(warnings.unstableChecks());
     warningNote(services, scheduler.clock().instant()).ifPresent(found::add);
     nodeCheckNote(services, scheduler.clock().instant()).ifPresent(found::add);
     return found;
+  }
+
+  public Input problemChanges() {
+    return Input.anyOf(
+        services.changes,
+        services.writer.failedWrites,
+        failure,
+        isAgentAvailable,
+        names.staleChanges);
   }
 
   /**
@@ -565,7 +583,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   public void close() {
     services.checkRequests().onRequest(() -> {});
     services.stopMonitoring();
-    resolver.close(); // A lookup cannot be interrupted, so it is not awaited.
+    resolver.close(); // Its lookups cannot be interrupted, so they are not awaited.
     checker.close();
     runner.wakeup();
     WorkerThread.closeAll(

@@ -84,11 +84,10 @@ record SharedAddress(
               .orElseThrow();
       List<Registration> described =
           all.stream()
-              .filter(
-                  one ->
-                      one.equals(last)
-                          || one.checks.worst().isHealthy()
-                          || failsTogether(one.service, last.service))
+              .filter(one ->
+                  one.equals(last)
+                      || one.checks.worst().isHealthy()
+                      || failsTogether(one.service, last.service))
               .toList();
       return new SharedAddress(all, stateOf(last, states), last, described);
     }

@@ -78,10 +78,9 @@ record StateReport(
   /** Returns whether a previously announced service has no check result yet. */
   boolean isStarting() {
     return registrations.effective().stream()
-        .anyMatch(
-            service ->
-                tags.own().services().contains(service.endpoint())
-                    && service.checks.worst() == HealthStatus.PENDING);
+        .anyMatch(service ->
+            tags.own().services().contains(service.endpoint())
+                && service.checks.worst() == HealthStatus.PENDING);
   }
 
   /**
@@ -236,15 +235,14 @@ record StateReport(
     }
     unannounced.stream()
         .limit(MAX_UNANNOUNCED)
-        .forEach(
-            one -> {
-              Reason reason = state(one).maskedReason();
-              reasons.putIfAbsent(
-                  DownReasons.key(one.inCatalog()),
-                  reason.equals(Reason.NONE)
-                      ? Reason.other("not announced: its checks have no result yet")
-                      : reason);
-            });
+        .forEach(one -> {
+          Reason reason = state(one).maskedReason();
+          reasons.putIfAbsent(
+              DownReasons.key(one.inCatalog()),
+              reason.equals(Reason.NONE)
+                  ? Reason.other("not announced: its checks have no result yet")
+                  : reason);
+        });
     return reasons;
   }
 

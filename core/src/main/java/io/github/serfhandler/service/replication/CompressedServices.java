@@ -18,11 +18,10 @@ final class CompressedServices {
 
   CompressedServices(SortedMap<String, String> services) {
     ByteArrayOutputStream plain = new ByteArrayOutputStream();
-    services.forEach(
-        (endpoint, service) -> {
-          write(endpoint, plain);
-          write(service, plain);
-        });
+    services.forEach((endpoint, service) -> {
+      write(endpoint, plain);
+      write(service, plain);
+    });
     this.length = plain.size();
     this.compressed = Deflate.compress(ByteBuffer.wrap(plain.toByteArray()), Deflater.BEST_SPEED);
   }

@@ -13,6 +13,7 @@ import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
@@ -196,6 +197,10 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Returns why messages fail or are delayed; empty until several tests have failed. */
   public List<Problem> problems() {
     return tester.problems();
+  }
+
+  public Input problemChanges() {
+    return tester.problemChanges();
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.github.serfhandler.service.replication;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
@@ -10,6 +9,7 @@ import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -30,15 +30,16 @@ final class KeyringReader implements AutoCloseable {
   private final Trigger requests = new Trigger();
 
   /** The number of the latest request. */
-  @GuardedBy("this")
-  private long requested;
+  private final AtomicLong requested = new AtomicLong();
 
-  /** The number of the latest request for which {@link #keys} is current. */
-  @GuardedBy("this")
-  private long served;
+  /** The result of a read, and the number of the latest request for which it is current. */
+  private record Result(long served, List<byte[]> keys) {
+    List<byte[]> keysFor(long request) {
+      return served < request ? List.of() : keys;
+    }
+  }
 
-  @GuardedBy("this")
-  private List<byte[]> keys = List.of();
+  private volatile Result last = new Result(0, List.of());
 
   KeyringReader(Scheduler scheduler, Supplier<List<byte[]>> file, Logger log) {
     this.worker = scheduler.worker(Activity.DIRECT_MESSAGES_KEYRING);
@@ -49,55 +50,55 @@ final class KeyringReader implements AutoCloseable {
   }
 
   /** Returns the keys of the last read; none if the file has changed since. Does not block. */
-  synchronized List<byte[]> cached() {
-    return served < requested ? List.of() : keys;
+  List<byte[]> cached() {
+    long request = requested.get();
+    return last.keysFor(request);
   }
 
-  private synchronized void invalidate() {
-    requested++;
+  private boolean isPending() {
+    return requested.get() > last.served;
+  }
+
+  private void invalidate() {
+    requested.incrementAndGet();
     worker.signal();
   }
 
   /** Returns the keys if they are available at once. Does not wait while a read is pending. */
-  synchronized List<byte[]> readIfReady() {
-    return served < requested ? List.of() : read(BRIEF_WAIT);
+  List<byte[]> readIfReady() {
+    return isPending() ? List.of() : read(BRIEF_WAIT);
   }
 
   /** Returns the keys, the primary key first; none after the timeout or an interrupt. */
-  synchronized List<byte[]> read(Duration timeout) {
-    long request = ++requested;
+  List<byte[]> read(Duration timeout) {
+    long request = requested.incrementAndGet();
     worker.startInterruptible(this::step, log);
     worker.signal();
     long end = System.nanoTime() + timeout.toNanos();
     try {
-      while (served < request && end - System.nanoTime() > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+      synchronized (this) {
+        while (last.served < request && end - System.nanoTime() > 0) {
+          TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return served < request ? List.of() : keys;
+    return last.keysFor(request);
   }
 
   private long step() {
-    synchronized (this) {
-      if (served < requested) {
-        requests.fire();
-      }
+    if (isPending()) {
+      requests.fire();
     }
     return reads.run();
   }
 
   private void readFile() {
     requests.track();
-    long request;
+    long request = requested.get();
+    last = new Result(request, file.get());
     synchronized (this) {
-      request = requested;
-    }
-    List<byte[]> read = file.get();
-    synchronized (this) {
-      keys = read;
-      served = request;
       notifyAll();
     }
   }

@@ -72,9 +72,8 @@ public final class LocalRecord {
   @GuardedBy("this")
   private final Set<String> readers = new TreeSet<>();
 
-  /** Whether the tags and metadata of the services exceed the size that other nodes accept. */
-  @GuardedBy("this")
-  private boolean isTooLong;
+  /** The bytes that the services need with all their tags and metadata. */
+  private volatile int neededBytes;
 
   /** Whether reasons were left out to keep the record within its size limit. */
   @GuardedBy("this")
@@ -183,7 +182,14 @@ public final class LocalRecord {
     if (node.isEmpty() || !hasRoomForTag) {
       end();
     } else {
+      boolean wasTooLong = isTooLong();
       hash = update(node, services).map(NodeRecord::hash).orElse("");
+      if (isTooLong() && !wasTooLong) {
+        LOG.log(
+            Level.WARNING,
+            "the services of this node need %d bytes with their tags and metadata, but the limit is %d, so the longest tags and metadata are not sent to other nodes; shorten them"
+                .formatted(neededBytes, NodeRecord.MAX_SIZE));
+      }
     }
     isRestored = false;
     listeners.forEach(listener -> listener.accept(services));
@@ -221,7 +227,11 @@ public final class LocalRecord {
   public synchronized RecordLimits.Omitted omitted() {
     return present == null
         ? RecordLimits.Omitted.NOTHING
-        : new RecordLimits.Omitted(surplusServices, lacksReasons, isTooLong);
+        : new RecordLimits.Omitted(surplusServices, lacksReasons, isTooLong());
+  }
+
+  private boolean isTooLong() {
+    return neededBytes > NodeRecord.MAX_SIZE;
   }
 
   /**
@@ -234,14 +244,13 @@ public final class LocalRecord {
     SortedMap<String, String> texts = new TreeMap<>();
     // The previous texts are reused only if they include the reasons.
     State last = lacksReasons ? null : present;
-    services.forEach(
-        (endpoint, service) -> {
-          String known =
-              last != null && service.equals(last.services.get(endpoint))
-                  ? last.record.services().get(endpoint)
-                  : null;
-          texts.put(endpoint, known == null ? service.text() : known);
-        });
+    services.forEach((endpoint, service) -> {
+      String known =
+          last != null && service.equals(last.services.get(endpoint))
+              ? last.record.services().get(endpoint)
+              : null;
+      texts.put(endpoint, known == null ? service.text() : known);
+    });
     int size = size(texts);
     SortedMap<String, RecordedService> terse = new TreeMap<>();
     lacksReasons = size > NodeRecord.MAX_SIZE;
@@ -250,15 +259,8 @@ public final class LocalRecord {
       terse.forEach((key, service) -> texts.put(key, service.text()));
       size = size(texts);
     }
-    boolean wasTooLong = isTooLong;
-    isTooLong = size > NodeRecord.MAX_SIZE;
-    if (isTooLong && !wasTooLong) {
-      LOG.log(
-          Level.WARNING,
-          "the services of this node need %d bytes with their tags and metadata, but the limit is %d, so the longest tags and metadata are not sent to other nodes; shorten them"
-              .formatted(size, NodeRecord.MAX_SIZE));
-    }
-    if (isTooLong) {
+    neededBytes = size;
+    if (isTooLong()) {
       shorten(terse, texts, size - NodeRecord.MAX_SIZE);
     }
     return texts;
@@ -274,13 +276,12 @@ public final class LocalRecord {
       SortedMap<String, RecordedService> services, SortedMap<String, String> texts, int surplus) {
     record Cut(String endpoint, String share, String text, int bytes) {}
     List<Cut> cuts = new ArrayList<>();
-    services.forEach(
-        (endpoint, service) -> {
-          String text = service.with(InstanceMetadata.NONE).text();
-          int saved = bytes(texts.getOrDefault(endpoint, "")) - bytes(text);
-          cuts.add(new Cut(endpoint, service.share(), text, saved));
-        });
-    cuts.sort(Comparator.comparing(Cut::bytes));
+    services.forEach((endpoint, service) -> {
+      String text = service.with(InstanceMetadata.NONE).text();
+      int saved = bytes(texts.getOrDefault(endpoint, "")) - bytes(text);
+      cuts.add(new Cut(endpoint, service.share(), text, saved));
+    });
+    cuts.sort(Comparator.comparingInt(Cut::bytes));
     Map<String, Integer> shares = new HashMap<>();
     // For each service, the cumulative bytes of its user's services up to that size.
     Map<String, Integer> withShorter = new HashMap<>();
@@ -288,7 +289,7 @@ public final class LocalRecord {
         cut -> withShorter.put(cut.endpoint, shares.merge(cut.share, cut.bytes, Integer::sum)));
     cuts.sort(
         Comparator.comparing((Cut cut) -> cut.share.isEmpty())
-            .thenComparing(cut -> -withShorter.getOrDefault(cut.endpoint, 0)));
+            .thenComparingInt(cut -> -withShorter.getOrDefault(cut.endpoint, 0)));
     int left = surplus;
     for (int i = 0; i < cuts.size() && left > 0; i++) {
       texts.put(cuts.get(i).endpoint, cuts.get(i).text);
@@ -304,11 +305,10 @@ public final class LocalRecord {
       SortedMap<String, RecordedService> some, SortedMap<String, RecordedService> others) {
     return some.size() == others.size()
         && some.entrySet().stream()
-            .allMatch(
-                one -> {
-                  RecordedService other = others.get(one.getKey());
-                  return other != null && one.getValue().equalsIgnoringReason(other);
-                });
+            .allMatch(one -> {
+              RecordedService other = others.get(one.getKey());
+              return other != null && one.getValue().equalsIgnoringReason(other);
+            });
   }
 
   /** Discards the service record. */

@@ -1,6 +1,5 @@
 package io.github.serfhandler.service.replication;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
@@ -9,6 +8,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.util.Names;
@@ -25,7 +25,8 @@ import java.util.function.Supplier;
 
 /**
  * Reports the alive members whose tag names a record that this node has not held for 30 seconds.
- * Thread-safe.
+ * The thread that builds the snapshots publishes the gaps, and one other thread calls {@link
+ * #problems}.
  *
  * <p>Detection compares only the tag with the copy, so it does not depend on why the record is
  * missing. The {@link Cause} is a best guess that selects the remedy. Without the record, this node
@@ -81,14 +82,11 @@ public final class MissingRecords implements SnapshotListener {
   private final System.Logger log;
   private final Trigger gaps = new Trigger();
 
-  @GuardedBy("this")
-  private Catalog members = Catalog.EMPTY;
+  private volatile Catalog members = Catalog.EMPTY;
 
   /** When the record of each member was first found missing. */
-  @GuardedBy("this")
-  private Map<String, Long> missingSince = Map.of();
+  private volatile Map<String, Long> missingSince = Map.of();
 
-  @GuardedBy("this")
   private List<Problem> logged = List.of();
 
   /**
@@ -111,7 +109,7 @@ public final class MissingRecords implements SnapshotListener {
   }
 
   @Override
-  public synchronized void read(Snapshot snapshot) {
+  public void read(Snapshot snapshot) {
     members = snapshot.catalog();
     update();
     if (!missingSince.isEmpty()) {
@@ -121,12 +119,11 @@ public final class MissingRecords implements SnapshotListener {
 
   /** Starts over, because no record can arrive while the Serf agent is unavailable. */
   @Override
-  public synchronized void lost(SerfException reason, boolean wasReachable) {
+  public void lost(SerfException reason, boolean wasReachable) {
     members = Catalog.EMPTY;
     update();
   }
 
-  @GuardedBy("this")
   private void update() {
     long now = nanoTime.getAsLong();
     Map<String, Long> next = new HashMap<>();
@@ -139,14 +136,12 @@ public final class MissingRecords implements SnapshotListener {
   }
 
   /** Returns whether this node has the current record of each alive member. */
-  public synchronized boolean isComplete() {
+  public boolean isComplete() {
     return members.nodes().stream().noneMatch(records::isOutdated);
   }
 
   /** Returns one problem for each cause, and logs those that are new. */
-  public synchronized List<Problem> problems() {
-    gaps.track();
-    update();
+  public List<Problem> problems() {
     if (!missingSince.isEmpty()) {
       Reactions.pollIn(Duration.ofSeconds(1)); // A response may be refused at any time.
     }
@@ -154,7 +149,7 @@ public final class MissingRecords implements SnapshotListener {
     Map<Cause, List<Node>> overdue = new EnumMap<>(Cause.class);
     for (Node node : members.nodes()) {
       Long since = missingSince.get(node.name());
-      if (since == null) {
+      if (since == null || !records.isOutdated(node)) {
         continue;
       }
       Optional<Cause> refusal = records.refusal(node.name());
@@ -172,6 +167,10 @@ public final class MissingRecords implements SnapshotListener {
     }
     logged = List.copyOf(problems);
     return logged;
+  }
+
+  public Input problemChanges() {
+    return gaps;
   }
 
   private static Problem problem(Cause cause, List<Node> nodes) {

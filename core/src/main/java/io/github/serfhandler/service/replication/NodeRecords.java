@@ -377,7 +377,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
         copies.values().stream()
             .map(one -> one.record)
             .filter(one -> !one.node().equals(self))
-            .max(Comparator.comparing(NodeRecord::memory))
+            .max(Comparator.comparingLong(NodeRecord::memory))
             .orElse(added);
     return added.node().equals(self) || largest.memory() > 2 * added.memory() ? largest : added;
   }
@@ -663,20 +663,19 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     Map<String, RecordedService> recorded = new HashMap<>();
     copy.record
         .services()
-        .forEach(
-            (endpoint, text) -> {
-              RecordedService service = known.computeIfAbsent(text, RecordedService::parse);
-              recorded.put(endpoint, service);
-              if (withTagged || !service.isInTags()) {
-                services.add(endpoint);
-                if (service.state().isDown()) {
-                  down.add(endpoint);
-                }
-              }
-              if (service.state() == RecordedService.State.STARTING) {
-                starting.add(endpoint);
-              }
-            });
+        .forEach((endpoint, text) -> {
+          RecordedService service = known.computeIfAbsent(text, RecordedService::parse);
+          recorded.put(endpoint, service);
+          if (withTagged || !service.isInTags()) {
+            services.add(endpoint);
+            if (service.state().isDown()) {
+              down.add(endpoint);
+            }
+          }
+          if (service.state() == RecordedService.State.STARTING) {
+            starting.add(endpoint);
+          }
+        });
     if (base != null && !base.equals(node.tags())) {
       applyEdits(node.withServicesOf(base).services(), node.services(), services, down);
     }

@@ -20,6 +20,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
@@ -293,6 +294,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         Problem.note(ProblemCode.UDP_BLOCKED, "service records arrive over TCP only")
             .because("requests over UDP to " + Names.of(nodes) + " get no response")
             .fix("allow UDP from any source port to Serf's port, in both directions"));
+  }
+
+  public Input transportChanges() {
+    return tcp.tcpResponses;
   }
 
   @Override

@@ -18,6 +18,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
@@ -208,7 +209,6 @@ final class SelfTester implements AutoCloseable {
 
   /** See {@link DirectMessages#problems}. */
   List<Problem> problems() {
-    outcomes.track();
     if (failures.get() < MAX_FAILURES) {
       return List.of();
     } else if (isRunningScript) {
@@ -228,6 +228,10 @@ final class SelfTester implements AutoCloseable {
                 .because(reason + "; nodes may know only the services that fit in the Serf tags")
                 .fix(
                     "allow TCP and UDP from this machine to its own Serf port, and check: serf-handler doctor"));
+  }
+
+  Input problemChanges() {
+    return outcomes;
   }
 
   /** See {@link DirectMessages#received}. */

@@ -73,7 +73,7 @@ final class TcpFallback {
 
   private final RandomGenerator random;
   private final IntSupplier clusterSize;
-  private final Trigger tcpResponses = new Trigger();
+  final Trigger tcpResponses = new Trigger();
 
   @GuardedBy("this")
   private String padding = "";
@@ -159,18 +159,20 @@ final class TcpFallback {
   }
 
   /** Records a response if it belongs to a probe, and returns whether it does. */
-  synchronized boolean probeAnswered(String node, String id) {
-    Probe probe = probes.get(node);
-    if (probe == null || !matches(id, probe.id)) {
-      return false;
+  boolean probeAnswered(String node, String id) {
+    synchronized (this) {
+      Probe probe = probes.get(node);
+      if (probe == null || !matches(id, probe.id)) {
+        return false;
+      }
+      if (!isPadded(id)) {
+        probes.remove(node);
+      } else if (!probe.isAnswered) {
+        probe.isAnswered = true;
+        probe.tcpResponses++;
+      }
     }
-    if (!isPadded(id)) {
-      probes.remove(node);
-    } else if (!probe.isAnswered) {
-      probe.isAnswered = true;
-      probe.tcpResponses++;
-      tcpResponses.fire();
-    }
+    tcpResponses.fire();
     return true;
   }
 
@@ -215,7 +217,6 @@ final class TcpFallback {
 
   /** Returns the nodes that respond over TCP but not over UDP, sorted by name. */
   synchronized List<String> nodesWithoutUdp() {
-    tcpResponses.track();
     return probes.entrySet().stream()
         .filter(entry -> entry.getValue().tcpResponses >= PROBES_TO_REPORT)
         .map(Map.Entry::getKey)

@@ -175,11 +175,10 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     List<Candidate> leaving = new ArrayList<>(services);
     Collections.reverse(leaving);
     leaving.sort(
-        Comparator.comparing(
-            one ->
-                one.state() != State.FAILED
-                    ? 2
-                    : names.contains(ServiceTags.withoutPort(one.service().toString())) ? 0 : 1));
+        Comparator.comparingInt(one ->
+            one.state() != State.FAILED
+                ? 2
+                : names.contains(ServiceTags.withoutPort(one.service().toString())) ? 0 : 1));
     return leaving;
   }
 
@@ -208,12 +207,11 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     present.node().services().forEach(service -> known.addAll(ManagedTags.entries(service)));
     known.removeAll(own.starting());
     Set<String> starting = new TreeSet<>();
-    wanted.forEach(
-        (entry, isOut) -> {
-          if (isOut && !known.contains(entry)) {
-            starting.add(entry);
-          }
-        });
+    wanted.forEach((entry, isOut) -> {
+      if (isOut && !known.contains(entry)) {
+        starting.add(entry);
+      }
+    });
     return starting;
   }
 
@@ -312,10 +310,9 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     List<ServiceRegistration> services = tags.services(entry);
     return !services.isEmpty()
         && services.stream()
-            .allMatch(
-                service ->
-                    !out.contains(service.toString())
-                        && ManagedTags.entries(service).stream().anyMatch(wanted::contains));
+            .allMatch(service ->
+                !out.contains(service.toString())
+                    && ManagedTags.entries(service).stream().anyMatch(wanted::contains));
   }
 
   private static String problem(List<String> missing, ServiceTags tags) {

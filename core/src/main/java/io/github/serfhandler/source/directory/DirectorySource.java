@@ -2,6 +2,8 @@ package io.github.serfhandler.source.directory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.Update;
@@ -25,8 +27,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A configuration source that reads a directory tree of {@code PRODUCT/KEY.json}, {@code .yml} or
@@ -37,6 +43,9 @@ import java.util.stream.Stream;
  * been unchanged for 2 s, so that partially written files are not published. Missing files are
  * treated as deleted once no further file has disappeared for 8 s, because a directory may be in
  * the middle of being replaced or removed.
+ *
+ * <p>Changes that overlap in time are reported in one listing, and so become one change set: each
+ * waits for the others, and for the deletions, but at most for another 20 s.
  *
  * <p>In a git checkout, the files of a new commit are reported together, after git has written all
  * of them; see {@link GitCheckout}.
@@ -50,6 +59,8 @@ public final class DirectorySource implements ConfigSource {
 
   private static final long MISSING = TimeUnit.SECONDS.toNanos(8);
 
+  private static final long MAX_HOLD = TimeUnit.SECONDS.toNanos(20);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_BATCH = 64;
 
   /**
@@ -102,11 +113,28 @@ public final class DirectorySource implements ConfigSource {
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
-  private int round;
+  private final AtomicInteger round = new AtomicInteger();
 
-  /** The tracked state of a key's file. Confined to the thread that lists. */
+  /** The keys whose deletion has yet to be reported; null if no change waits for deletions. */
+  private @Nullable Set<Key> lost;
+
+  /** Since when settled changes have been waiting for others; null if none are. */
+  private @Nullable Long heldSince;
+
+  /** The time until all changed files will have settled, if that is soon. */
+  private volatile Duration untilSettled = INTERVAL;
+
+  private volatile Authorship authorship = Authorship.UNKNOWN;
+
+  /** The tracked state of a key's file. Only the thread that lists changes it. */
   private static final class FileState {
-    Item item;
+    volatile Item item;
+
+    /** Whether a listing has tried to report this state of the file. */
+    volatile boolean isRead;
+
+    /** The first listing that did so. Its changes are published by the time the next one begins. */
+    volatile int readInRound;
 
     /** Since when the file has been unchanged. */
     long since;
@@ -121,6 +149,7 @@ public final class DirectorySource implements ConfigSource {
     void update(Item now, long time) {
       if (!now.equals(item)) {
         since = time;
+        isRead = false;
         item = now;
         reported = false;
       }
@@ -153,12 +182,35 @@ public final class DirectorySource implements ConfigSource {
 
   @Override
   public Duration interval() {
-    return Duration.ofSeconds(1);
+    return untilSettled;
+  }
+
+  /**
+   * Makes changes wait until the deletions that accompany them are certain. Call it before a
+   * listing.
+   *
+   * @param known supplies the keys that the directory had before the first listing
+   */
+  public void awaitDeletions(Supplier<Set<Key>> known) {
+    lost = lost == null ? new HashSet<>(known.get()) : lost;
+  }
+
+  private boolean isChanging(Item item) {
+    FileState file = files.get(item.key());
+    return file == null
+        || !file.item.fingerprint().equals(item.fingerprint())
+        || !file.isRead
+        || file.readInRound == round.get();
+  }
+
+  /** Returns the author and subject of the commit that the last listing has reported, if any. */
+  public Authorship authorship() {
+    return authorship;
   }
 
   @Override
   public SourceListing list(SourceFeed feed) throws SourceException, InterruptedException {
-    round++;
+    round.incrementAndGet();
     written.addAll(watch.written());
     GitCheckout.State checkout = inspect();
     DirectoryScan scan = DirectoryScan.of(root, maxKeys, new LastScan(), folders);
@@ -166,12 +218,15 @@ public final class DirectorySource implements ConfigSource {
     long now = nanoTime.getAsLong();
     boolean isNewCommit = listed && !commit.equals(checkout.shown().commit());
     commit = checkout.shown().commit();
-    boolean isLost =
-        files
-            .keySet()
-            .removeIf(
-                key -> !scan.items.containsKey(key) && !scan.unreadable.containsKey(key.product()));
-    if (isLost || !listed || checkout.isWriting(currentNanos())) {
+    Predicate<Key> exists =
+        key -> scan.items.containsKey(key) || scan.unreadable.containsKey(key.product());
+    List<Key> gone = files.keySet().stream().filter(exists.negate()).toList();
+    gone.forEach(files::remove);
+    if (lost != null) {
+      lost.addAll(gone);
+      lost.removeIf(exists);
+    }
+    if (!gone.isEmpty() || !listed || checkout.isWriting(currentNanos())) {
       lastLoss = now;
     }
     scan.skipped.forEach(feed::skipped);
@@ -189,7 +244,7 @@ public final class DirectorySource implements ConfigSource {
     scan.unreadable.forEach(feed::unreadable);
     explainMissingKeys(scan, now, feed);
     List<FileState> quiet = new ArrayList<>();
-    boolean isWaiting = false;
+    long settling = 0;
     for (Item item : scan.items.values()) {
       FileState file =
           files.computeIfAbsent(item.key(), key -> new FileState(item, now - age(item)));
@@ -200,10 +255,26 @@ public final class DirectorySource implements ConfigSource {
       if (!file.reported && now - file.since >= settleNanos) {
         quiet.add(file);
       } else {
-        isWaiting |= !file.reported;
+        settling = Math.max(settling, file.reported ? 0 : file.since + settleNanos - now);
         feed.present(item.key());
       }
     }
+    boolean isComplete = now - lastLoss >= MISSING;
+    boolean hasLoss = lost != null && !lost.isEmpty();
+    boolean isWaiting = settling > 0 || (hasLoss && !isComplete);
+    if (holds(
+        isWaiting && ((hasLoss && isComplete) || quiet.stream().anyMatch(file -> !file.isRead)),
+        now)) {
+      quiet.stream().filter(file -> !file.isRead).forEach(file -> feed.present(file.item.key()));
+      quiet.removeIf(file -> !file.isRead);
+      isComplete = false;
+    } else if (isComplete && lost != null) {
+      lost.clear();
+    }
+    untilSettled =
+        settling > 0 && settling < INTERVAL.toNanos() ? Duration.ofNanos(settling) : INTERVAL;
+    authorship =
+        listed && commit.equals(reportedCommit) ? Authorship.UNKNOWN : git.authorship(commit);
     report(quiet, feed);
     if (!isWaiting || !listed) {
       reportedCommit = commit;
@@ -212,7 +283,6 @@ public final class DirectorySource implements ConfigSource {
       feed.checkout(checkout.shown().withCommit(reportedCommit));
     }
     listed = true;
-    boolean isComplete = now - lastLoss >= MISSING;
     boolean isQuiet =
         isComplete
             && files.size() > LARGE
@@ -225,6 +295,20 @@ public final class DirectorySource implements ConfigSource {
       watch.add(folders.cached());
     }
     return isComplete ? SourceListing.COMPLETE : SourceListing.INCOMPLETE;
+  }
+
+  /** Returns whether settled changes must go on waiting for other changes. */
+  private boolean holds(boolean areOthersPending, long now) {
+    long since = heldSince == null ? now : heldSince;
+    boolean holds = areOthersPending && now - since < MAX_HOLD;
+    heldSince = holds ? (Long) since : null;
+    if (areOthersPending && !holds) {
+      System.getLogger(DirectorySource.class.getPackageName())
+          .log(
+              System.Logger.Level.WARNING,
+              ChangeSet.split("a change in the " + name(), "some files keep changing"));
+    }
+    return holds;
   }
 
   private synchronized GitCheckout.State inspect() throws InterruptedException {
@@ -266,12 +350,11 @@ public final class DirectorySource implements ConfigSource {
         withValues.add(item.key().product());
       }
     }
-    scan.skipped.forEach(
-        (path, reason) -> {
-          if (!withValues.contains(path.split("/", 2)[0])) {
-            feed.ignored(path, reason);
-          }
-        });
+    scan.skipped.forEach((path, reason) -> {
+      if (!withValues.contains(path.split("/", 2)[0])) {
+        feed.ignored(path, reason);
+      }
+    });
     for (Item item : scan.items.values()) {
       if (!withValues.contains(item.key().product())) {
         feed.ignored(item.key().toString(), "the file is empty; write a JSON object or YAML");
@@ -328,7 +411,12 @@ public final class DirectorySource implements ConfigSource {
    * there are more than {@link #LARGE} files, the change is found by the round-robin check.
    */
   private final class LastScan implements DirectoryScan.Known {
-    private final int rounds = files.size() > LARGE ? 1 + files.size() / FILES_PER_ROUND : 1;
+    /** Once one file has changed, all are checked, so that no part of a change is found late. */
+    private final boolean isQuiet =
+        written.isEmpty() && files.values().stream().allMatch(file -> file.isRead);
+
+    private final int rounds =
+        isQuiet && files.size() > LARGE ? 1 + files.size() / FILES_PER_ROUND : 1;
 
     @Override
     public boolean contains(Key key) {
@@ -338,7 +426,7 @@ public final class DirectorySource implements ConfigSource {
     @Override
     public Optional<Item> unchanged(Key key) {
       FileState file = files.get(key);
-      boolean isDue = Math.floorMod(key.hashCode(), rounds) == round % rounds;
+      boolean isDue = Math.floorMod(key.hashCode(), rounds) == round.get() % rounds;
       return file == null || !file.reported || isDue || written.contains(file.item.file())
           ? Optional.empty()
           : Optional.of(file.item);
@@ -369,6 +457,8 @@ public final class DirectorySource implements ConfigSource {
           i < quiet.size() && batch.size() < MAX_BATCH && bytes < Update.MAX_FILE_BYTES;
           i++) {
         FileState file = quiet.get(i);
+        file.readInRound = file.isRead ? file.readInRound : round.get();
+        file.isRead = true;
         Optional<SourceEntry> entry = read(file.item, feed);
         if (entry.isPresent()) {
           batch.add(file);
@@ -402,6 +492,16 @@ public final class DirectorySource implements ConfigSource {
 
   @Override
   public Optional<SourceEntry> read(Key key) throws SourceException, InterruptedException {
+    return read(key, item -> false);
+  }
+
+  /** Like {@link #read(Key)}, but fails for a change that a listing has yet to publish. */
+  public Optional<SourceEntry> readListed(Key key) throws SourceException, InterruptedException {
+    return read(key, this::isChanging);
+  }
+
+  private Optional<SourceEntry> read(Key key, Predicate<Item> isTooNew)
+      throws SourceException, InterruptedException {
     Optional<Item> found = DirectoryScan.find(root, key);
     if (found.isEmpty()) {
       boolean isRecent = !listed || nanoTime.getAsLong() - lastLoss < MISSING;
@@ -416,6 +516,9 @@ public final class DirectorySource implements ConfigSource {
     }
     if (inspect().isIncomplete(item.fingerprint())) {
       throw failed(key, "is not read until git has written all files of the commit");
+    }
+    if (isTooNew.test(item)) {
+      throw failed(key, "has just changed, and is published by a listing");
     }
     try {
       byte[] bytes = item.read().orElseThrow(() -> failed(key, "is being written; retrying"));

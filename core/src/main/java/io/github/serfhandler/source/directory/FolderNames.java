@@ -102,12 +102,9 @@ final class FolderNames {
   boolean areAllUnchanged() {
     return isComplete
         && cached.entrySet().stream()
-            .allMatch(
-                each ->
-                    each.getValue()
-                            .fingerprint()
-                            .equals(FileFingerprint.withStatusTime(each.getKey()))
-                        && nanoTime.getAsLong() - each.getValue().readAt() <= MAX_AGE);
+            .allMatch(each ->
+                each.getValue().fingerprint().equals(FileFingerprint.withStatusTime(each.getKey()))
+                    && nanoTime.getAsLong() - each.getValue().readAt() <= MAX_AGE);
   }
 
   /** Returns the directories of the last scan whose listings are cached. */

@@ -1,7 +1,7 @@
 package io.github.serfhandler.source.directory;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -16,12 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the state of the git checkout that contains a directory from the files in {@code .git}.
@@ -123,15 +124,15 @@ final class GitCheckout {
   private final Path root;
 
   /** Cache of file contents, so that unchanged files are not read again. */
-  @GuardedBy("this")
-  private final Map<Path, Text> texts = new HashMap<>();
+  private final Map<Path, Text> texts = new ConcurrentHashMap<>();
+
+  /** The git directory of the last inspection. */
+  private volatile @Nullable Path lastGit;
 
   /** Cache of {@code git} results, keyed by the command and the repository state. */
-  @GuardedBy("this")
-  private final Map<List<Object>, ProgramResult> resultCache = new HashMap<>();
+  private final Map<List<Object>, ProgramResult> resultCache = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private long fetched;
+  private volatile long fetched;
 
   /** Creates a reader for a directory that may be inside a checkout. */
   GitCheckout(Path root) {
@@ -139,7 +140,7 @@ final class GitCheckout {
   }
 
   /** Returns the current state of the checkout, or {@link #NONE} if there is no checkout. */
-  synchronized State inspect() throws InterruptedException {
+  State inspect() throws InterruptedException {
     try {
       for (Path top = Directories.real(root); top != null; top = top.getParent()) {
         Path git = top.resolve(".git");
@@ -157,8 +158,8 @@ final class GitCheckout {
     return NONE;
   }
 
-  @GuardedBy("this")
   private State inspect(Path top, Path git) throws InterruptedException {
+    lastGit = git;
     Head head = head(git);
     String branch = head.branch().replaceFirst("^refs/heads/", "");
     String commit = head.commit();
@@ -214,7 +215,6 @@ final class GitCheckout {
     return new State(shown, from, until, isBehind, time(git, commit));
   }
 
-  @GuardedBy("this")
   private long time(Path git, String commit) throws InterruptedException {
     if (!COMMIT.matcher(commit).matches()) {
       return 0;
@@ -222,6 +222,19 @@ final class GitCheckout {
     ProgramResult answer = runGit(git, List.of(), "rev-list", "--timestamp", "-1", commit);
     Matcher time = TIMESTAMP.matcher(String.join("\n", answer.output()));
     return time.find() ? Long.parseLong(time.group(1)) : 0;
+  }
+
+  /** Returns the author and the subject of the commit that is checked out, if git can tell. */
+  Authorship authorship(String commit) throws InterruptedException {
+    Path git = lastGit;
+    if (commit.isEmpty() || git == null) {
+      return Authorship.UNKNOWN;
+    }
+    ProgramResult answer = runGit(git, List.of(), "rev-list", "--format=%an%n%s", "-1", commit);
+    List<String> lines = answer.output();
+    return answer.succeeded() && lines.size() == 3
+        ? new Authorship(lines.get(1), lines.get(2))
+        : Authorship.UNKNOWN;
   }
 
   /** Returns the prefix of a git command line that a remedy can suggest for this checkout. */
@@ -255,7 +268,6 @@ final class GitCheckout {
    * Returns whether a commit contains the fetched one, which is also true after local commits or a
    * merge. In case another branch was fetched, containing the upstream branch is sufficient too.
    */
-  @GuardedBy("this")
   private boolean contains(Path git, String commit, String next, FileFingerprint fetch)
       throws InterruptedException {
     if (commit.equals(next)) {
@@ -270,7 +282,6 @@ final class GitCheckout {
   }
 
   /** Runs a {@code git} command, or returns its cached result for the same repository state. */
-  @GuardedBy("this")
   private ProgramResult runGit(Path git, List<FileFingerprint> state, String... arguments)
       throws InterruptedException {
     List<String> argv = new ArrayList<>(List.of("git", "--git-dir=" + git));
@@ -288,7 +299,6 @@ final class GitCheckout {
     return answer;
   }
 
-  @GuardedBy("this")
   private Head head(Path git) throws InterruptedException {
     String text = read(git.resolve("HEAD"));
     Matcher branch = BRANCH.matcher(text);
@@ -310,13 +320,11 @@ final class GitCheckout {
   }
 
   /** Returns the git directory that all worktrees of a repository share. */
-  @GuardedBy("this")
   private Path common(Path git) {
     return git.resolve(read(git.resolve("commondir")).strip()).normalize();
   }
 
   /** Returns the commit of a branch; empty if it is not found. */
-  @GuardedBy("this")
   private String commit(Path git, String branch) {
     Path common = common(git);
     Path file = common.resolve(branch).normalize();
@@ -353,7 +361,6 @@ final class GitCheckout {
   }
 
   /** Returns the text of a file; empty if it is missing or cannot be read. */
-  @GuardedBy("this")
   private String read(Path file) {
     long millis = System.currentTimeMillis();
     FileFingerprint now = FileFingerprint.withStatusTime(file);

@@ -1,5 +1,6 @@
 package io.github.serfhandler.source.etcd;
 
+import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
@@ -15,6 +16,7 @@ import io.github.serfhandler.source.SourceListing;
 import io.github.serfhandler.source.etcd.EtcdException.Kind;
 import io.github.serfhandler.source.etcd.KeyCounts.Part;
 import io.github.serfhandler.util.Names;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -47,6 +49,12 @@ public final class EtcdSource implements ConfigSource {
    * value.
    */
   private static final int MAX_NAME_RESPONSE = 2 * MAX_RESPONSE;
+
+  /** etcd reports a transaction in one response for each range, directly after one another. */
+  private static final Duration NEXT_RANGE_WAIT = Duration.ofMillis(100);
+
+  private static final int MAX_WAITS = 4;
+  private static final System.Logger LOG = System.getLogger(EtcdSource.class.getPackageName());
 
   /** Prefix of the keys that older releases wrote to etcd. */
   private static final String OLD_KEYS = "serf-handler/";
@@ -401,6 +409,7 @@ public final class EtcdSource implements ConfigSource {
     String what = "watching " + prefixLabel;
     try (EtcdClient.Watch watch = client.watch(requests(progress.starts()), what)) {
       int ranges = progress.starts().size();
+      long reported = 0; // The highest revision in any range.
       while (true) {
         Duration left = progress.untilCheck();
         if (left.isNegative()) {
@@ -410,14 +419,31 @@ public final class EtcdSource implements ConfigSource {
           }
           continue;
         }
-        for (WatchResponse answer : join(watch.next(left, json -> answer(json, ranges)))) {
+        List<WatchResponse> answers = watch.next(left, json -> answer(json, ranges));
+        for (int i = 1;
+            i < Math.min(ranges, MAX_WAITS) && answers.stream().anyMatch(WatchResponse::hasEvents);
+            i++) {
+          answers.addAll(watch.next(NEXT_RANGE_WAIT, json -> answer(json, ranges)));
+        }
+        for (List<WatchResponse> group : join(answers)) {
+          WatchResponse answer = group.get(0);
           if (answer.compacted()) {
             return;
           }
           if (answer.error().isPresent()) {
             throw EtcdException.rejected(what, watch.server(), answer.error().get());
           }
-          changed(answer, progress, feed);
+          if (answer.hasEvents() && answer.events().get(0).revision() == reported) {
+            LOG.log(
+                Level.WARNING,
+                ChangeSet.split(
+                    "a transaction in etcd", "the watch of one of its ranges was late"));
+          }
+          for (WatchResponse one : group) {
+            one.addTo(progress);
+            reported = Math.max(reported, one.revision());
+          }
+          changed(group, reported, feed);
         }
       }
     } catch (EtcdException e) {
@@ -431,56 +457,46 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Merges consecutive responses that contain only values, so that only the last value of a key is
-   * published. Deletions are not merged, because the feed may mistake many deletions at once for
-   * data loss.
+   * Groups the responses that become one change set: those of one transaction, and consecutive ones
+   * that contain only values. Deletions are not merged otherwise, because the feed may mistake many
+   * deletions at once for data loss.
    */
-  private static Iterable<WatchResponse> join(List<WatchResponse> answers) {
-    Deque<WatchResponse> joined = new ArrayDeque<>();
+  private static Iterable<List<WatchResponse>> join(List<WatchResponse> answers) {
+    Deque<List<WatchResponse>> groups = new ArrayDeque<>();
     for (WatchResponse next : answers) {
-      WatchResponse last = joined.peekLast();
+      List<WatchResponse> last = groups.peekLast();
       if (last != null
-          && last.hasOnlyValues()
-          && next.hasOnlyValues()
-          && last.range() == next.range()) {
-        last.events().addAll(next.events());
+          && next.hasEvents()
+          && ((next.hasOnlyValues() && last.get(last.size() - 1).hasOnlyValues())
+              || last.stream()
+                  .anyMatch(one -> one.revision() >= next.events().get(0).revision()))) {
+        last.add(next);
       } else {
-        joined.add(next);
+        groups.add(new ArrayList<>(List.of(next)));
       }
     }
-    return joined;
-  }
-
-  private void changed(WatchResponse answer, WatchProgress progress, SourceFeed feed)
-      throws EtcdException, InterruptedException {
-    List<KeyValue> changes = answer.events();
-    if (changes.isEmpty()) {
-      progress.answered();
-      return;
-    }
-    KeyLayout layout = listed.parts().get(answer.range()).layout();
-    report(current(entries(layout, changes, false, new HashMap<>(), feed)), feed);
-    long added = changes.stream().mapToLong(KeyValue::added).sum();
-    progress.changed(answer.range(), changes.get(changes.size() - 1).revision(), added);
+    return groups;
   }
 
   /**
-   * Returns the effective changes. With several patterns, each key is reread, because another
-   * pattern may yield the same key.
+   * Reports the effective changes. With several patterns, each key is reread at the given revision,
+   * because another pattern may yield the same key.
    */
-  private List<SourceEntry> current(List<SourceEntry> changes)
+  private void changed(List<WatchResponse> group, long revision, SourceFeed feed)
       throws EtcdException, InterruptedException {
-    if (fullRanges.size() == 1) {
-      return changes;
+    List<SourceEntry> changes = new ArrayList<>();
+    for (WatchResponse answer : group) {
+      KeyLayout layout = listed.parts().get(answer.range()).layout();
+      changes.addAll(entries(layout, answer.events(), false, new HashMap<>(), feed));
     }
-    List<SourceEntry> current = new ArrayList<>();
-    for (SourceEntry change : changes) {
+    for (int i = 0; i < changes.size() && fullRanges.size() > 1; i++) {
+      SourceEntry change = changes.get(i);
       SourceEntry now =
-          read(change.key()).orElse(SourceEntry.deleted(change.key(), change.revision()));
-      long revision = Math.max(now.revision(), change.revision());
-      current.add(new SourceEntry(now.key(), revision, now.value(), now.format()));
+          read(change.key(), revision).orElse(SourceEntry.deleted(change.key(), change.revision()));
+      long newest = Math.max(now.revision(), change.revision());
+      changes.set(i, new SourceEntry(now.key(), newest, now.value(), now.format()));
     }
-    return current;
+    report(changes, feed);
   }
 
   /** Returns the revision of the newest change of the keys in a range. */
@@ -520,8 +536,25 @@ public final class EtcdSource implements ConfigSource {
    */
   private record WatchResponse(
       Optional<JsonObject> error, boolean compacted, int range, List<KeyValue> events) {
+    boolean hasEvents() {
+      return !events.isEmpty();
+    }
+
     boolean hasOnlyValues() {
-      return !events.isEmpty() && events.stream().noneMatch(KeyValue::deleted);
+      return hasEvents() && events.stream().noneMatch(KeyValue::deleted);
+    }
+
+    /** Returns the revision of the last event; 0 if there is none. */
+    long revision() {
+      return hasEvents() ? events.get(events.size() - 1).revision() : 0;
+    }
+
+    void addTo(WatchProgress progress) {
+      if (hasEvents()) {
+        progress.changed(range, revision(), events.stream().mapToLong(KeyValue::added).sum());
+      } else {
+        progress.answered();
+      }
     }
   }
 
@@ -545,7 +578,7 @@ public final class EtcdSource implements ConfigSource {
         Optional.empty(),
         false,
         (int) range,
-        new ArrayList<>(Json.toList(Json.array(result, "events"), EtcdSource::event)));
+        Json.toList(Json.array(result, "events"), EtcdSource::event));
   }
 
   private static KeyValue event(JsonValue json) {
@@ -558,16 +591,22 @@ public final class EtcdSource implements ConfigSource {
 
   @Override
   public Optional<SourceEntry> read(Key key) throws EtcdException, InterruptedException {
+    return read(key, 0);
+  }
+
+  /** Reads a key as it was at a revision, or now if that is 0. */
+  private Optional<SourceEntry> read(Key key, long revision)
+      throws EtcdException, InterruptedException {
     for (KeyLayout layout : settings.layouts()) {
       String name = layout.storeKey(key);
       String binary = binary(name);
       if (listed.ranges().stream().noneMatch(range -> range.contains(binary))) {
         continue; // The user may not read this key.
       }
-      KeyRange one = KeyRange.of(binary);
+      JsonObject request = KeyRange.of(binary).json().put("revision", revision).build();
       Optional<KeyValue> found =
           client
-              .call("/v3/kv/range", one.json().build(), "reading " + name, MAX_RESPONSE, this::page)
+              .call("/v3/kv/range", request, "reading " + name, MAX_RESPONSE, this::page)
               .found()
               .stream()
               .findFirst();

@@ -1,6 +1,5 @@
 package io.github.serfhandler.source.watch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.Checkout;
@@ -12,7 +11,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Reports a git checkout that has been out of date for 5 minutes. Shorter failures are ignored,
- * because the git server may only be restarting and the next pull may succeed. Thread-safe.
+ * because the git server may only be restarting and the next pull may succeed. One thread at a time
+ * updates it, and any thread may read it.
  */
 final class CheckoutProblem {
   static final Duration GRACE_PERIOD = Duration.ofMinutes(5);
@@ -23,17 +23,14 @@ final class CheckoutProblem {
   /** Supplies the time in milliseconds since 1970. */
   private final LongSupplier millis;
 
-  @GuardedBy("this")
-  private Optional<Checkout> last = Optional.empty();
+  private volatile Optional<Checkout> last = Optional.empty();
 
   /**
    * Since when the checkout has been out of date, in milliseconds since 1970; 0 if it is current.
    */
-  @GuardedBy("this")
   private long since;
 
-  @GuardedBy("this")
-  private boolean isReported;
+  private volatile List<Problem> problems = List.of();
 
   CheckoutProblem(String source, SourceLog log, LongSupplier millis) {
     this.source = source;
@@ -42,38 +39,38 @@ final class CheckoutProblem {
   }
 
   /** Records the current state of the checkout, and logs when a problem begins or ends. */
-  synchronized void update(Checkout now) {
+  void update(Checkout now) {
     last = Optional.of(now);
+    boolean wasReported = !problems.isEmpty();
     if (now.problem().isEmpty()) {
-      if (isReported) {
+      if (wasReported) {
         log.log(Level.INFO, "up to date again, " + now);
       }
       since = 0;
-      isReported = false;
+      problems = List.of();
       return;
     }
     since = since == 0 ? millis.getAsLong() : since;
-    if (!isReported && millis.getAsLong() - since >= GRACE_PERIOD.toMillis()) {
-      isReported = true;
-      log.changes.fire();
-      log.log(Level.WARNING, "out of date: " + now.problem() + "; " + now.remedy());
+    if (wasReported || millis.getAsLong() - since >= GRACE_PERIOD.toMillis()) {
+      problems =
+          List.of(
+              Problem.warning(ProblemCode.SOURCE_OUTDATED, source + " is out of date")
+                  .because(now.problem())
+                  .fix(now.remedy())
+                  .found(since));
+      if (!wasReported) {
+        log.changes.fire();
+        log.log(Level.WARNING, "out of date: " + now.problem() + "; " + now.remedy());
+      }
     }
   }
 
   /** Returns the last state; empty if the source is not a git checkout. */
-  synchronized Optional<Checkout> last() {
+  Optional<Checkout> last() {
     return last;
   }
 
-  synchronized List<Problem> problems() {
-    if (!isReported) {
-      return List.of();
-    }
-    Checkout now = last.orElseThrow();
-    return List.of(
-        Problem.warning(ProblemCode.SOURCE_OUTDATED, source + " is out of date")
-            .because(now.problem())
-            .fix(now.remedy())
-            .found(since));
+  List<Problem> problems() {
+    return problems;
   }
 }

@@ -1,8 +1,8 @@
 package io.github.serfhandler.source.watch;
 
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.SourceEntry;
@@ -41,7 +41,7 @@ final class SourceAge {
   private static final Pattern LOCAL = Pattern.compile(Entry.STORE + "(?!(event|query)\\b).*");
 
   private final ConfigSource source;
-  private final ConfigStore store;
+  private final LocalStore store;
 
   /** A value of this source, and the version number under which the nodes had it. */
   private record Applied(SourceValue value, long number) {}
@@ -54,7 +54,7 @@ final class SourceAge {
 
   private final long started = Instant.now().getEpochSecond();
 
-  SourceAge(ConfigSource source, ConfigStore store) {
+  SourceAge(ConfigSource source, LocalStore store) {
     this.source = source;
     this.store = store;
   }

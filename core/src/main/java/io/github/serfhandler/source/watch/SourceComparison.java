@@ -4,9 +4,9 @@ import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.EarlierSignatures;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.NextVersion;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Broadcaster;
@@ -20,6 +20,7 @@ import io.github.serfhandler.source.LegacyYaml;
 import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.ValueFormat;
+import io.github.serfhandler.source.directory.DirectorySource;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ final class SourceComparison {
 
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final Broadcaster broadcaster;
   private final Sources.PublishSettings settings;
 
@@ -59,7 +60,7 @@ final class SourceComparison {
   SourceComparison(
       ConfigSource source,
       SourceSnapshot snapshot,
-      Replica replica,
+      LocalReplica replica,
       Broadcaster broadcaster,
       Sources.PublishSettings settings) {
     this.source = source;
@@ -182,6 +183,13 @@ final class SourceComparison {
     }
   }
 
+  /** Reads one key, but not a file that must be published with the rest of its change set. */
+  Optional<SourceEntry> reread(Key key) throws SourceException, InterruptedException {
+    return source instanceof DirectorySource directory
+        ? directory.readListed(key)
+        : source.read(key);
+  }
+
   /** Allows the value of a key to overwrite another source's value again. */
   void forget(Key key) {
     age.forget(key);
@@ -277,8 +285,7 @@ final class SourceComparison {
       return new Decision(Outcome.CHANGED, Optional.of(value), Optional.of(update), "", hints);
     }
     if (!isRead) {
-      SourceEntry now =
-          source.read(key).orElseGet(() -> SourceEntry.deleted(key, entry.revision()));
+      SourceEntry now = reread(key).orElseGet(() -> SourceEntry.deleted(key, entry.revision()));
       return now.isDeletion() == entry.isDeletion()
           ? compare(now, /* isRead= */ true, isListed)
           // The key changed in the meantime, and the source will report that too.
@@ -370,7 +377,9 @@ final class SourceComparison {
           "rejected on this node: it accepts only configuration signed by a trusted key; set"
               + " config.signing_key_file on this node");
     }
-    Update update = Update.of(key, version, content).with(Authorship.UNKNOWN.at(time));
+    Authorship author =
+        source instanceof DirectorySource directory ? directory.authorship() : Authorship.UNKNOWN;
+    Update update = Update.of(key, version, content).with(author.at(time));
     Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
     broadcaster.requireSendable(signed);
     return signed;

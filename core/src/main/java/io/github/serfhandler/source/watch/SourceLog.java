@@ -10,13 +10,13 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -48,8 +48,7 @@ final class SourceLog {
   private final SortedMap<String, LeftOut> leftOut = new TreeMap<>();
 
   /** The hints that were logged. */
-  @GuardedBy("this")
-  private final Set<String> hints = new HashSet<>();
+  private final Set<String> hints = ConcurrentHashMap.newKeySet();
 
   SourceLog(String source, Logger log) {
     this.source = source;
@@ -70,18 +69,24 @@ final class SourceLog {
    * @param isProblem false for items that are not keys, such as folders, notes and files of other
    *     programs; these are logged but not reported as problems
    */
-  synchronized boolean skipped(String name, String reason, boolean isProblem) {
+  boolean skipped(String name, String reason, boolean isProblem) {
     LeftOut item = new LeftOut(name, reason, isProblem);
-    if (leftOut.size() < MAX_SUBJECTS || leftOut.containsKey(name)) {
-      leftOut.put(name, item);
+    synchronized (this) {
+      if (leftOut.size() < MAX_SUBJECTS || leftOut.containsKey(name)) {
+        leftOut.put(name, item);
+      }
     }
     return problem(name, item.name() + " is skipped: " + reason);
   }
 
   /** Logs the problem of a subject. Returns false if it was already logged. */
-  synchronized boolean problem(String subject, String text) {
-    boolean isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
-    boolean isKnown = isRemembered && text.equals(problems.put(subject, text));
+  boolean problem(String subject, String text) {
+    boolean isRemembered;
+    boolean isKnown;
+    synchronized (this) {
+      isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
+      isKnown = isRemembered && text.equals(problems.put(subject, text));
+    }
     log(isRemembered && !isKnown ? Level.WARNING : Level.DEBUG, text);
     if (!isKnown) {
       changes.fire();
@@ -90,7 +95,7 @@ final class SourceLog {
   }
 
   /** Logs a hint once. A hint describes surprising behavior that is not a problem. */
-  synchronized void hint(String text) {
+  void hint(String text) {
     boolean isNew = hints.size() < MAX_SUBJECTS && hints.add(text);
     log(isNew ? Level.WARNING : Level.DEBUG, text);
   }

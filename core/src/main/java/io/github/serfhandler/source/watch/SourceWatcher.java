@@ -2,8 +2,10 @@ package io.github.serfhandler.source.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -16,6 +18,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
 import io.github.serfhandler.rollout.RolloutQueue;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.Checkout;
@@ -25,6 +28,7 @@ import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.SourceListing;
+import io.github.serfhandler.source.directory.DirectorySource;
 import io.github.serfhandler.source.directory.UnreadableRootException;
 import io.github.serfhandler.source.watch.SourceComparison.Decision;
 import io.github.serfhandler.source.watch.SourceComparison.Outcome;
@@ -37,8 +41,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -55,12 +61,6 @@ import org.jspecify.annotations.Nullable;
  * {@link #changed} may be called by any thread.
  */
 final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
-  /**
-   * Maximum number of changes per listing that are broadcast. Other nodes get the rest through
-   * anti-entropy.
-   */
-  static final int MAX_BROADCASTS_PER_LISTING = 100;
-
   /** Maximum number of changes per listing that are logged above debug level. */
   private static final int MAX_LOGGED_PER_LISTING = 10;
 
@@ -99,7 +99,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private final Scheduler scheduler;
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final Broadcaster broadcaster;
   private final WorkerThread worker;
   private final Sources.PublishSettings settings;
@@ -129,6 +129,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private final SourceComparison comparison;
   private final Rechecks rechecks;
   private final DeletionGuard guard;
+
+  /** The keys whose recheck has waited once for the source's report. Confined to the worker. */
+  private final Set<Key> postponed = new HashSet<>();
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -164,7 +167,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       Scheduler scheduler,
       ConfigSource source,
       SourceSnapshot snapshot,
-      Replica replica,
+      LocalReplica replica,
       Broadcaster broadcaster,
       WorkerThread worker,
       Sources.PublishSettings settings,
@@ -232,9 +235,15 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       // Keys that were waiting for the source to recover are compared right after the listing.
       rechecks.makeAllDue();
     }
+    if (source instanceof DirectorySource directory && settings.deletes() != DeletePolicy.OFF) {
+      directory.awaitDeletions(snapshot::keys);
+    }
+    SourceListing listing;
     Feed feed = new Feed(true);
-    SourceListing listing = source.list(feed);
-    end(listing, feed);
+    try (feed) {
+      listing = source.list(feed);
+      end(listing, feed);
+    }
     requestStep();
     long end = scheduler.nanoTime();
     isWatching = true;
@@ -280,8 +289,11 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; retrying");
   }
 
-  /** Receives a listing, or the changes after one. Confined to the thread of the source. */
-  private final class Feed implements SourceFeed {
+  /**
+   * Receives a listing, or the changes after one. A listing is published as one change set for each
+   * product, and so is each call of {@link #found} after it. Confined to the thread of the source.
+   */
+  private final class Feed implements SourceFeed, AutoCloseable {
     private final boolean listing;
 
     /** Whether this is a listing of a source that has never been listed completely. */
@@ -291,6 +303,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     private final Set<String> skipped = new HashSet<>();
     private final IgnoredFiles ignoredFiles = new IgnoredFiles();
     private int changed;
+
+    /** The updates that {@link #publish} has yet to publish or queue, by product. */
+    private final Map<String, ChangeSet> sets = new TreeMap<>();
+
+    private final List<Update> rolling = new ArrayList<>();
+
+    /** The keys that the snapshot can forget once their deletion is published. */
+    private final Set<Key> deleted = new HashSet<>();
 
     Feed(boolean listing) {
       this.listing = listing;
@@ -329,7 +349,28 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         last.keySet().removeAll(guard.retainLost(deleted));
       }
       compareWhenCaughtUp(last.values(), this);
+      if (!listing) {
+        publish(this);
+      }
       requestStep();
+    }
+
+    private void add(Update update) {
+      sets.computeIfAbsent(update.key().product(), any -> new ChangeSet(replica.store()))
+          .add(update);
+    }
+
+    /** Discards what is not published, as after a failed listing, and compares it again later. */
+    @Override
+    public void close() {
+      for (ChangeSet set : sets.values()) {
+        set.keys().forEach(SourceWatcher.this::recheckSoon);
+        set.close();
+      }
+      rolling.forEach(update -> recheckSoon(update.key()));
+      sets.clear();
+      rolling.clear();
+      deleted.clear();
     }
 
     @Override
@@ -384,7 +425,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
     /** Returns the given log level, or debug once a listing has had many changes. */
     private Level level(Level level) {
-      return listing && changed > MAX_LOGGED_PER_LISTING ? Level.DEBUG : level;
+      return changed > MAX_LOGGED_PER_LISTING ? Level.DEBUG : level;
     }
   }
 
@@ -395,6 +436,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
     if (listing.complete()) {
       compareWhenCaughtUp(guard.deletions(listing, feed.present, feed.ignoredFiles), feed);
+    }
+    publish(feed);
+    if (listing.complete()) {
       Set<String> names = new HashSet<>(feed.skipped);
       feed.present.forEach(key -> names.add(key.toString()));
       log.retain(names::contains);
@@ -447,11 +491,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     compare(entries, feed);
   }
 
-  /** Publishes the entries that differ from the replica. The entries must have distinct keys. */
+  /** Adds the entries that differ from the replica to a feed. They must have distinct keys. */
   private synchronized void compare(Collection<SourceEntry> entries, Feed feed)
       throws InterruptedException {
-    List<Update> updates = new ArrayList<>();
-    Set<Key> deleted = new HashSet<>();
     for (SourceEntry entry : entries) {
       Key key = entry.key();
       snapshot.reached(entry.revision());
@@ -463,29 +505,69 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       Decision decision = decide(entry, feed);
       applyDecision(key, decision, feed);
       if (decision.outcome() == Outcome.ROLLING) {
-        settings.rollouts().orElseThrow().add(decision.update().orElseThrow(), feed.isFirst, this);
+        feed.rolling.add(decision.update().orElseThrow());
+      } else if (decision
+          .update()
+          .filter(update -> update.isDeletion() && isQueued(key))
+          .isPresent()) {
+        continue; // The deletion waits for the rolling update of its change set.
       } else {
-        decision.update().ifPresent(updates::add);
+        decision.update().ifPresent(feed::add);
         if (decision.outcome() == Outcome.OUTDATED
             || (decision.isFinal() && !decision.isDecidedElsewhere())) {
           settings.rollouts().ifPresent(queue -> queue.remove(key));
         }
       }
       if (entry.isDeletion() && decision.isFinal()) {
-        deleted.add(key);
+        feed.deleted.add(key);
       }
     }
-    // Save new keys before they enter the replica, and remove deleted keys afterwards, so that a
-    // crash in between cannot lose a deletion.
-    if (!feed.listing) {
+  }
+
+  private boolean isQueued(Key deleted) {
+    return settings.rollouts().filter(queue -> queue.deletes(deleted)).isPresent();
+  }
+
+  /** Publishes the updates of a feed, or queues them for a rolling update, and empties the feed. */
+  private synchronized void publish(Feed feed) throws InterruptedException {
+    try (feed) {
+      // Save new keys before they enter the replica, and remove deleted keys afterwards, so that a
+      // crash in between cannot lose a deletion.
       save();
+      if (!feed.rolling.isEmpty()) {
+        queue(feed);
+      }
+      for (String product : List.copyOf(feed.sets.keySet())) {
+        try (ChangeSet set = Objects.requireNonNull(feed.sets.remove(product))) {
+          feed.deleted.removeAll(apply(set, feed));
+        }
+      }
+      for (Key key : feed.deleted) {
+        comparison.forget(key);
+        snapshot.remove(key);
+        log.resolved(key.toString());
+      }
     }
-    deleted.removeAll(apply(updates, feed));
-    for (Key key : deleted) {
-      comparison.forget(key);
-      snapshot.remove(key);
-      log.resolved(key.toString());
+  }
+
+  /** Queues the rolling updates of a feed, together with the deletions in the same products. */
+  private void queue(Feed feed) {
+    List<Update> updates = new ArrayList<>(feed.rolling);
+    for (String product :
+        feed.rolling.stream().map(one -> one.key().product()).distinct().toList()) {
+      ChangeSet set = feed.sets.get(product);
+      for (Update update : set == null ? List.<Update>of() : set) {
+        if (update.isDeletion()) {
+          updates.add(update);
+          feed.deleted.remove(update.key());
+        }
+      }
+      if (set != null) {
+        updates.forEach(update -> set.keys().remove(update.key()));
+      }
     }
+    settings.rollouts().orElseThrow().add(updates, feed.isFirst, this);
+    feed.rolling.clear();
   }
 
   private Decision decide(SourceEntry entry, Feed feed) throws InterruptedException {
@@ -587,14 +669,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /** Applies updates to the replica and broadcasts them. Returns the keys that will be retried. */
   @GuardedBy("this")
-  private Set<Key> apply(List<Update> updates, Feed feed) throws InterruptedException {
+  private Set<Key> apply(ChangeSet set, Feed feed) throws InterruptedException {
     Set<Key> pending = new HashSet<>();
     int before = feed.changed;
-    for (Map.Entry<Update, UpdateResult> each :
-        replica.applyAll(updates, Entry.STORE + source.name()).entrySet()) {
-      Update update = each.getKey();
+    ChangeSet.Result results = replica.publish(set, Entry.STORE + source.name());
+    broadcaster.send(results);
+    for (Update update : set) {
       Key key = update.key();
-      UpdateResult result = each.getValue();
+      UpdateResult result = Objects.requireNonNull(results.keys().get(key));
       if (!result.isError() && result.stored().equals(update.version())) {
         published(update, feed);
         continue;
@@ -611,6 +693,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         recheckSoon(key);
       }
     }
+    results
+        .id()
+        .ifPresent(
+            id -> log.log(Level.INFO, id + " is published: " + DeletionGuard.keys(id.size())));
     if (feed.changed > before && rechecks.retryRejected(REJECTED_PAUSE_AFTER_CHANGE)) {
       worker.signal();
     }
@@ -618,12 +704,21 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   @Override
-  public synchronized void succeeded(Update update) throws InterruptedException {
-    // Nodes sort the fields of signed content.
-    String order = settings.key().isPresent() ? "" : update.order();
-    snapshot.put(update.key(), SourceValue.published(update.version(), order));
-    Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
-    Set<Key> unused = apply(List.of(signed), new Feed(false));
+  public synchronized void succeeded(List<Update> updates) throws InterruptedException {
+    Feed feed = new Feed(false);
+    for (Update update : updates) {
+      if (update.isDeletion()) {
+        feed.deleted.add(update.key());
+      } else {
+        // Nodes sort the fields of signed content.
+        String order = settings.key().isPresent() ? "" : update.order();
+        snapshot.put(update.key(), SourceValue.published(update.version(), order));
+      }
+      feed.add(settings.key().map(signer -> signer.sign(update)).orElse(update));
+    }
+    // The source may have the key again.
+    feed.deleted.removeIf(key -> !SourceValue.DELETED.equals(snapshot.value(key)));
+    publish(feed);
     requestStep();
   }
 
@@ -654,10 +749,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
     log.resolved(update.key().toString());
     log.log(feed.level(Level.INFO), update + " is published");
-    if (!feed.listing || feed.changed <= MAX_BROADCASTS_PER_LISTING) {
-      broadcaster.send(update.key());
-      sent.incrementAndGet();
-    }
+    sent.incrementAndGet();
   }
 
   /** Schedules another comparison of a key within a few seconds. */
@@ -686,7 +778,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /**
-   * Compares one key with the source again, if one is due.
+   * Compares the keys that are due with the source again, and publishes the differences together.
    *
    * @return nanoseconds until the next call, at most {@code max}
    */
@@ -699,22 +791,43 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (key == null) {
       return rechecks.remaining(max);
     }
-    if (!broadcaster.caughtUp(key.product()::equals).getNow(false)) {
-      rechecks.after(STEP_DELAY, key);
-      return 0;
-    }
     useClassLoaderOfSource();
-    try {
-      Optional<SourceEntry> entry = source.read(key);
-      if (entry.isPresent()) {
-        compare(List.of(entry.get()), new Feed(false));
-      } else if (SourceValue.DELETED.equals(snapshot.value(key))) {
-        compare(List.of(SourceEntry.deleted(key, snapshot.revision())), new Feed(false));
+    try (Feed feed = new Feed(false)) {
+      for (Set<Key> seen = new HashSet<>(); key != null; key = rechecks.take()) {
+        if (!seen.add(key)) {
+          rechecks.after(Duration.ZERO, key);
+          break;
+        }
+        recheck(key, feed);
       }
-    } catch (SourceException | RuntimeException e) {
-      applyDecision(key, Decision.notCompared(key, e), new Feed(false));
+      publish(feed);
     }
     return 0;
+  }
+
+  private void recheck(Key key, Feed feed) throws InterruptedException {
+    if (!broadcaster.caughtUp(key.product()::equals).getNow(false)) {
+      rechecks.after(STEP_DELAY, key);
+      return;
+    }
+    try {
+      Optional<SourceEntry> entry = comparison.reread(key);
+      // A change that the source has yet to report must not be published without the rest of its
+      // set.
+      boolean isAhead = entry.filter(one -> one.revision() > snapshot.revision()).isPresent();
+      if (isAhead && postponed.add(key)) {
+        rechecks.after(STEP_DELAY, key);
+        return;
+      }
+      postponed.remove(key);
+      if (entry.isPresent()) {
+        compare(List.of(entry.get()), feed);
+      } else if (SourceValue.DELETED.equals(snapshot.value(key))) {
+        compare(List.of(SourceEntry.deleted(key, snapshot.revision())), feed);
+      }
+    } catch (SourceException | RuntimeException e) {
+      applyDecision(key, Decision.notCompared(key, e), feed);
+    }
   }
 
   /** Saves the keys of the source if they have changed. */
@@ -747,7 +860,6 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /** Returns the problems of the source and its contents. Does not block on disk I/O. */
   List<Problem> problems() {
-    log.changes.track();
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
     List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));
     found.addAll(checkout.problems());
@@ -758,6 +870,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
               .because(reason));
     }
     return found;
+  }
+
+  Input problemChanges() {
+    return log.changes;
   }
 
   /** Returns a note for each of these products whose files yield no key. */

@@ -1,7 +1,7 @@
 package io.github.serfhandler.source.watch;
 
 import io.github.serfhandler.config.KeyLimit;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.discovery.PassResult;
@@ -15,6 +15,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.RolloutQueue;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DaemonThreads;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Tracked;
@@ -69,7 +70,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   private final Scheduler scheduler;
   private final PublishSettings settings;
-  private final Replica replica;
+  private final LocalReplica replica;
   private final StateFile statusFile;
   private final Logger log;
   private final List<SourceWatcher> watchers = new ArrayList<>();
@@ -98,7 +99,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       Scheduler scheduler,
       Map<String, ConfigSource> sources,
       PublishSettings settings,
-      Replica replica,
+      LocalReplica replica,
       Broadcaster broadcaster,
       FileStore store,
       Path confDir,
@@ -173,6 +174,13 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       }
     }
     return found;
+  }
+
+  public Input problemChanges() {
+    return Input.anyOf(
+        products,
+        unknownProducts,
+        Input.anyOf(watchers.stream().map(SourceWatcher::problemChanges).toList()));
   }
 
   /** Reports the metrics of the sources. Thread-safe. */

@@ -2,12 +2,13 @@
 
 import { html } from './html.js'
 import { grouped, safe, worstFirst } from './model.js'
-import { state, useData } from './state.js'
+import { CHANGE_SET, state, useData } from './state.js'
 import { First, link, NodeLink, number, plural } from './text.js'
 
 const { useEffect, useRef, useState } = preactHooks
 
 const FEW = 7
+const MAX_NAMED_KEYS = 3
 const AGAIN_MILLIS = 1000
 
 /**
@@ -44,6 +45,14 @@ function failure(node, hasRolledBack, keys) {
 const Lane = ([title, mark, nodes]) => html`<div key=${title}><h3>${title} <span class="count">${number(nodes.length)}</span></h3>
   <ul><${First} of=${nodes} count=${FEW} as=${({ name, level, word }) => html`<li><${NodeLink} name=${name} mark=${level || mark} word=${word}/></li>`}/></ul></div>`
 
+/** Names the keys of a rolling update, or only their product if they are many. */
+function subject(keys, preposition) {
+  const [product, key] = keys[0].about.split('/')
+  if (key === CHANGE_SET) return `a change set of ${product}`
+  if (keys.length > MAX_NAMED_KEYS) return `${plural(keys.length, 'key')} of ${product}`
+  return keys.map(({ about, version }, i) => html`${i > 0 && ', '}<a href=${link('config', about)}>${about}</a> ${preposition} version ${version}`)
+}
+
 /** The rolling update of a product, which can include several keys. */
 function Rollout({ keys }) {
   const { having, nodes, from } = keys[0]
@@ -63,7 +72,7 @@ function Rollout({ keys }) {
   const trying = isReturn ? 0 : Math.min(at('', tried), count)
   const parts = { done: count - trying - critical - warning, tried: trying, warning, critical, waiting: nodes - count }
   return html`<section class="rollout card">
-    <div class="headline"><h2>${isReturn ? 'Rollback' : 'Rolling update'} of ${keys.map(({ about, version }, i) => html`${i > 0 && ', '}<a href=${link('config', about)}>${about}</a> ${isReturn ? 'from' : 'to'} version ${version}`)}</h2>${' '}
+    <div class="headline"><h2>${isReturn ? 'Rollback' : 'Rolling update'} of ${subject(keys, isReturn ? 'from' : 'to')}</h2>${' '}
       <span class="quiet">staged on ${number(count)} of ${plural(nodes, 'node')}, started on ${safe(from)}</span></div>
     <div class="bar" aria-hidden="true">${Object.entries(parts).map(([part, flexGrow]) => flexGrow > 0 && html`<span class=${part} style=${{ flexGrow }}/>`)}</div>
     ${turns.length > 0 && html`<div class="lanes">${lanes.map(Lane)}</div>`}

@@ -128,13 +128,16 @@ const keySections = new Map()
 
 let rows = [] // The nodes as the server sends them.
 
+/** The name under which the nodes of another product report the keys of a large rolling update. */
+export const CHANGE_SET = 'keys.that.change.together'
+
 /** Returns the published keys and those that a rolling update adds, sorted by name. */
 function allKeys() {
   const keys = new Map([...keySections.values()].flat().map(one => [one.name, one]))
   for (const { about: name, version, having } of state.rollouts) {
     const [product, key] = name.split('/')
     const isPublished = keys.get(name)?.version >= version
-    if (having > 0 && !isPublished) keys.set(name, { name, product, key, pairName: '', ...keys.get(name), staged: version })
+    if (having > 0 && !isPublished && key !== CHANGE_SET) keys.set(name, { name, product, key, pairName: '', ...keys.get(name), staged: version })
   }
   return [...keys.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }

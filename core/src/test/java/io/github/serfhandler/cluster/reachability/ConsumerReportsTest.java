@@ -35,13 +35,12 @@ class ConsumerReportsTest {
     Map<String, Payload> answers = new HashMap<>();
     uses.stream()
         .collect(Collectors.groupingBy(ConsumerReport::node))
-        .forEach(
-            (node, own) ->
-                answers.put(
-                    node,
-                    Payload.of(
-                        ConsumerReports.answer(
-                            own, DependencyQuery.parse(question.getBytes(UTF_8)).first(), false))));
+        .forEach((node, own) ->
+            answers.put(
+                node,
+                Payload.of(
+                    ConsumerReports.answer(
+                        own, DependencyQuery.parse(question.getBytes(UTF_8)).first(), false))));
     assertThat(answers.values()).allMatch(answer -> answer.size() <= 900);
     return ConsumerReports.parse(answers);
   }

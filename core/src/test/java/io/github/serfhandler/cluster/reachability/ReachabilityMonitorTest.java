@@ -37,12 +37,11 @@ class ReachabilityMonitorTest {
     monitor.attach(Reachability.NONE, ALL, refreshes::incrementAndGet);
     Tracked<Set<InetSocketAddress>> requests = new Tracked<>(Set.of());
     AtomicInteger reads = new AtomicInteger();
-    monitor.watchRequests(
-        () -> {
-          Set<InetSocketAddress> read = requests.get();
-          reads.incrementAndGet();
-          return read;
-        });
+    monitor.watchRequests(() -> {
+      Set<InetSocketAddress> read = requests.get();
+      reads.incrementAndGet();
+      return read;
+    });
     await().until(() -> reads.get() > 0);
     requests.set(FAILING);
     await().until(() -> refreshes.get() == 1);

@@ -23,7 +23,8 @@ class RequiredServicesTest {
   private final RequiredServices required =
       new RequiredServices(List.of(new ServiceName("shop", "web"), new ServiceName("shop", "web")));
 
-  private final ObservedTask<List<Problem>> shown = new ObservedTask<>(required::problems);
+  private final ObservedTask<List<Problem>> shown =
+      new ObservedTask<>(required.problemChanges(), required::problems);
   private String subscribed = "shop";
 
   /** Returns the problems of lb1 while the only other member has this status and these tags. */

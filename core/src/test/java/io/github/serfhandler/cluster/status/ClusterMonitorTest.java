@@ -7,7 +7,6 @@ import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
 import static io.github.serfhandler.problem.ProblemCode.DAEMON_UNAVAILABLE;
 import static io.github.serfhandler.problem.ProblemCode.SERF_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
@@ -31,23 +30,22 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
-import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testing.VirtualTime;
 import io.github.serfhandler.testkit.FakeAgent;
-import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.testkit.Records;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -73,13 +71,13 @@ class ClusterMonitorTest {
   @TempDir Path folder;
 
   private final FakeAgent agent = FakeAgent.start();
-  private final ManualClock clock = ManualClock.create();
-  private final AtomicLong nanos = new AtomicLong();
+  private final VirtualTime time = new VirtualTime();
+  private final Clock clock = time.clock;
   private final RecordingLog log = new RecordingLog();
   private final ProblemList problems = new ProblemList(clock);
   private final ClusterMonitor watch =
       new ClusterMonitor(
-          new Scheduler(clock, nanos::get),
+          time.scheduler,
           () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
           Budgets.unlimited(),
           problems,
@@ -99,22 +97,22 @@ class ClusterMonitorTest {
 
   private final ObservedTask<List<Problem>> evaluation =
       new ObservedTask<>(
+          watch.changes(),
           () -> {
             watch.evaluate();
             return List.of();
           });
 
   /** Returns the problems, of which the cluster's are evaluated only for events and deadlines. */
-  private synchronized List<Problem> shown() {
+  private List<Problem> shown() {
+    time.runDue();
     evaluation.get();
     return problems.evaluate("web1");
   }
 
   private List<Problem> shownAfter(long millis) {
-    Duration time = Duration.ofMillis(millis);
-    nanos.addAndGet(time.toNanos());
-    clock.advance(time);
-    evaluation.after(time);
+    time.pass(Duration.ofMillis(millis));
+    evaluation.after(Duration.ofMillis(millis));
     return shown();
   }
 
@@ -150,6 +148,7 @@ class ClusterMonitorTest {
         });
     watch.attach(file(), null);
     watch.read(THREE);
+    time.runDue();
   }
 
   private static Snapshot three(Member self) {
@@ -188,25 +187,17 @@ class ClusterMonitorTest {
     agent.close();
   }
 
-  /**
-   * Advances the clock, triggers the monitor, and waits until it has sent {@code asked} more
-   * queries.
-   */
+  /** Requests the status after some time, and expects {@code asked} more queries. */
   private void look(Duration later, int asked) {
-    long unused = nanos.addAndGet(later.toNanos());
-    clock.advance(later);
+    time.now += later.toNanos();
     watch.requestStatus(/* isUrgent= */ true);
+    time.runDue();
     questions += asked;
-    await().untilAsserted(() -> assertThat(handled).hasValue(questions));
+    assertThat(handled).hasValue(questions);
   }
 
-  private void awaitSilenceOf(String node) {
-    await()
-        .untilAsserted(
-            () ->
-                assertThat(shown())
-                    .singleElement()
-                    .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, node)));
+  private void assertSilenceOf(String node) {
+    assertThat(shown()).singleElement().satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, node));
   }
 
   @Test
@@ -217,24 +208,23 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(1), 1);
     missed.set(3); // serf-handler is restarting on web3.
     look(Duration.ofSeconds(5), 4);
-    // This further round ensures that the earlier responses have arrived.
-    look(Duration.ofSeconds(5), 1);
     assertThat(shown()).isEmpty();
     missed.set(8);
     look(Duration.ofSeconds(5), 4);
-    awaitSilenceOf("web3");
+    assertSilenceOf("web3");
     // This is the first query that web3 sends after a restart.
     assertThat(watch.answer("web3")).isNotEmpty();
     assertThat(shown()).isEmpty();
     look(Duration.ofSeconds(5), 4);
-    awaitSilenceOf("web3");
+    assertSilenceOf("web3");
     look(Duration.ofSeconds(5), 1);
-    await().untilAsserted(() -> assertThat(shown()).isEmpty());
+    time.runDue();
+    assertThat(shown()).isEmpty();
   }
 
   @Test
   void forgetsTheSilenceOfANodeThatFailedAndCameBack() {
-    awaitSilenceOfWeb3();
+    makeWeb3Silent();
     watch.read(three(node("web1"), web3(FAILED, Map.of())));
     watch.read(THREE);
     assertThat(shown()).isEmpty();
@@ -242,7 +232,7 @@ class ClusterMonitorTest {
 
   @Test
   void forgetsTheSilenceOfANodeWhoseTagsHaveChanged() {
-    awaitSilenceOfWeb3();
+    makeWeb3Silent();
     watch.read(THREE);
     assertThat(shown()).hasSize(1);
     watch.read(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
@@ -253,26 +243,21 @@ class ClusterMonitorTest {
   void ignoresTheSilenceOfANodeThatRebootedDuringTheQuery() {
     look(Duration.ZERO, 1);
     look(Duration.ofSeconds(5), 1);
-    duringNextQuery.set(
-        () -> {
-          watch.read(three(node("web1"), web3(FAILED, Map.of())));
-          watch.read(THREE);
-        });
+    duringNextQuery.set(() -> {
+      watch.read(three(node("web1"), web3(FAILED, Map.of())));
+      watch.read(THREE);
+    });
     missed.set(4);
     look(Duration.ofSeconds(5), 4);
-    // The next query starts only after the result of the previous one has been accepted.
-    AtomicReference<List<Problem>> shown = new AtomicReference<>();
-    duringNextQuery.set(() -> shown.set(shown()));
-    look(Duration.ofSeconds(5), 1);
-    assertThat(shown.get()).isEmpty();
+    assertThat(shown()).isEmpty();
   }
 
-  private void awaitSilenceOfWeb3() {
+  private void makeWeb3Silent() {
     look(Duration.ZERO, 1);
     look(Duration.ofSeconds(5), 1);
     missed.set(4);
     look(Duration.ofSeconds(5), 4);
-    awaitSilenceOf("web3");
+    assertSilenceOf("web3");
   }
 
   private static Member web3(MemberStatus status, Map<String, String> tags) {
@@ -321,7 +306,8 @@ class ClusterMonitorTest {
   @Test
   void aNewNodeIntroducesItselfToAnEarlierRelease() {
     watch.heard("web2", /* isCurrent= */ false);
-    await().untilAsserted(() -> assertThat(handled).hasValue(1));
+    time.runDue();
+    assertThat(handled).hasValue(1);
     assertThat(agent.requests("query").get(0).field("Payload"))
         .isEqualTo(Payload.ofText("web1").bytes());
   }
@@ -337,21 +323,23 @@ class ClusterMonitorTest {
   @Test
   void showsARollingUpdateOfAnotherProductWhileTheResponsesAreFresh() {
     look(Duration.ZERO, 1);
-    await().untilAsserted(() -> assertThat(watch.rollouts(List.of())).containsExactly(ROLLOUT));
+    time.runDue();
+    assertThat(watch.rollouts(List.of())).containsExactly(ROLLOUT);
     RolloutProgress own = new RolloutProgress(ROLLOUT.key(), 13, 2, 2, "web2", false);
     assertThat(watch.rollouts(List.of(own))).containsExactly(own);
     agent.on("query", exchange -> exchange.reply()); // From here on, no node responds.
-    long unused = nanos.addAndGet(Duration.ofSeconds(31).toNanos());
+    time.now += Duration.ofSeconds(31).toNanos();
     assertThat(watch.rollouts(List.of())).isEmpty();
   }
 
   @Test
   void asksShortlyBeforeTheNextLookOfAProgramThatComesRegularly() {
+    StatusSchedule schedule = new StatusSchedule(0);
     long minute = Duration.ofMinutes(1).toNanos();
-    assertThat(watch.waitForProgram(minute)).isZero();
-    assertThat(watch.waitForProgram(2 * minute)).isZero();
-    assertThat(watch.waitForProgram(3 * minute)).isEqualTo(minute * 5 / 6);
-    assertThat(watch.waitForProgram(3 * minute + 1)).as("a second program").isZero();
+    assertThat(schedule.waitForProgram(minute)).isZero();
+    assertThat(schedule.waitForProgram(2 * minute)).isZero();
+    assertThat(schedule.waitForProgram(3 * minute)).isEqualTo(minute * 5 / 6);
+    assertThat(schedule.waitForProgram(3 * minute + 1)).as("a second program").isZero();
   }
 
   @Test
@@ -374,9 +362,9 @@ class ClusterMonitorTest {
 
   @Test
   void responsesExpireAtTheirDeadline() {
-    awaitSilenceOfWeb3();
-    watch.close();
-    nanos.addAndGet(Duration.ofSeconds(131).toNanos());
+    makeWeb3Silent();
+    agent.close();
+    time.now += Duration.ofSeconds(131).toNanos();
     watch.read(three(node("web1")));
     assertThat(shown()).hasSize(1);
     assertThat(shownAfter(1000)).isEmpty();
@@ -385,18 +373,17 @@ class ClusterMonitorTest {
   @Test
   void savesOneChangeOfTheNodesAtOnceCombinesABurstAndIgnoresServices() {
     ObservedTask<KnownNodes> saved =
-        new ObservedTask<>(
-            () -> {
-              watch.memory().writeStatus();
-              return file().read(KnownNodes.NONE, KnownNodes::parse);
-            });
+        new ObservedTask<>(() -> {
+          watch.memory().writeStatus();
+          return file().read(KnownNodes.NONE, KnownNodes::parse);
+        });
     assertThat(saved.get().nodes()).hasSize(2);
     watch.read(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
     assertThat(saved.runs()).isOne();
     watch.heard("web2", /* isCurrent= */ true);
     watch.heard("web3", /* isCurrent= */ true);
     assertThat(saved.get().running(Release.CURRENT)).isEmpty();
-    nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+    time.now += Duration.ofSeconds(2).toNanos();
     assertThat(saved.after(Duration.ofSeconds(2)).running(Release.CURRENT)).hasSize(2);
   }
 

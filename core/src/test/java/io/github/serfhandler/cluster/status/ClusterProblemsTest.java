@@ -75,15 +75,13 @@ class ClusterProblemsTest {
   private List<Problem> problems(Catalog catalog) {
     Snapshot snapshot = new Snapshot("web1", catalog, view, Map.of());
     Map<String, Map<String, Reason>> received = new HashMap<>();
-    reasons.forEach(
-        (node, texts) ->
-            received.put(
-                node,
-                texts.keySet().stream()
-                    .collect(
-                        Collectors.toMap(
-                            key -> key,
-                            key -> LegacyReasons.readDown(texts.getOrDefault(key, ""))))));
+    reasons.forEach((node, texts) ->
+        received.put(
+            node,
+            texts.keySet().stream()
+                .collect(
+                    Collectors.toMap(
+                        key -> key, key -> LegacyReasons.readDown(texts.getOrDefault(key, ""))))));
     Evidence evidence = new Evidence(new DownReasons(received), known, isFailedForOthers);
     return ClusterProblems.of(snapshot, evidence, NOW);
   }

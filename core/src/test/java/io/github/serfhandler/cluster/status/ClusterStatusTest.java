@@ -256,21 +256,20 @@ class ClusterStatusTest {
   void findsNodesWithAnotherClusterIdentity() {
     FailedMembers none = new FailedMembers(List.of(), false);
     List.of("web1", "web2", "web3")
-        .forEach(
-            node ->
-                answers.put(
-                    node,
-                    new NodeStatus(
-                        "1",
-                        List.of(),
-                        0,
-                        none,
-                        Map.of(),
-                        node.equals("web3") ? "b" : "a",
-                        List.of(),
-                        false,
-                        Map.of(),
-                        Set.of())));
+        .forEach(node ->
+            answers.put(
+                node,
+                new NodeStatus(
+                    "1",
+                    List.of(),
+                    0,
+                    none,
+                    Map.of(),
+                    node.equals("web3") ? "b" : "a",
+                    List.of(),
+                    false,
+                    Map.of(),
+                    Set.of())));
     assertThat(status().problems(snapshot))
         .singleElement()
         .returns(FLEET_MISMATCH, Problem::code)

@@ -2,8 +2,8 @@ package io.github.serfhandler.cluster.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.files.FileStore;
@@ -21,13 +21,13 @@ class ConfigFreshnessTest {
   @Test
   void reportsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
     Clock clock = Clock.systemUTC();
-    ConfigStore store =
-        new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 1, notice -> {});
+    LocalStore store =
+        new LocalStore(folder, new FileStore(clock, notice -> {}), clock, 1, notice -> {});
     AtomicLong now = new AtomicLong();
     ConfigFreshness keys =
         new ConfigFreshness(
             new Scheduler(Clock.systemUTC(), now::get),
-            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL));
+            new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL));
     assertThat(keys.read(Set.of("shop"))).isEmpty();
     now.addAndGet(Duration.ofSeconds(8).toNanos());
     assertThat(keys.read(Set.of("shop"))).containsOnlyKeys("shop");

@@ -218,11 +218,10 @@ class FrozenStatusMessagesTest {
     }
     assertThat(release.all(DrainAckQuery.NAME, "response"))
         .anyMatch(frozen -> frozen.text().equals(ResponseToken.OK))
-        .allMatch(
-            frozen ->
-                frozen.text().equals(ResponseToken.OK)
-                    || frozen.text().equals(ReleaseProbe.RESPONSE)
-                    || ResponseToken.NOT_YET.read(frozen.text()).isPresent());
+        .allMatch(frozen ->
+            frozen.text().equals(ResponseToken.OK)
+                || frozen.text().equals(ReleaseProbe.RESPONSE)
+                || ResponseToken.NOT_YET.read(frozen.text()).isPresent());
 
     DrainAckQuery drain =
         DrainAckQuery.parse(release.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());

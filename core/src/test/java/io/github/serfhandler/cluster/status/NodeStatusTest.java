@@ -198,10 +198,8 @@ class NodeStatusTest {
         .containsExactly(Problem.critical(Kind.AGENT, "it fell"));
     assertThatThrownBy(() -> NodeStatus.parse("ok".getBytes(UTF_8)))
         .isInstanceOf(JsonException.class);
-    assertThatThrownBy(
-            () ->
-                NodeStatus.parse(
-                    "{\"version\":\"\",\"problems\":[[]],\"keys\":{}}".getBytes(UTF_8)))
+    assertThatThrownBy(() ->
+            NodeStatus.parse("{\"version\":\"\",\"problems\":[[]],\"keys\":{}}".getBytes(UTF_8)))
         .isInstanceOf(RejectedException.class);
   }
 

@@ -109,12 +109,11 @@ class QuerySizeTest {
   private static Catalog members(MemberStatus status) {
     return Catalog.of(
         IntStream.range(0, NAMES.size())
-            .mapToObj(
-                i ->
-                    member(
-                        NAMES.get(i),
-                        "10.0.%d.%d".formatted(i / 250, 1 + i % 250),
-                        i == 0 ? MemberStatus.ALIVE : status))
+            .mapToObj(i ->
+                member(
+                    NAMES.get(i),
+                    "10.0.%d.%d".formatted(i / 250, 1 + i % 250),
+                    i == 0 ? MemberStatus.ALIVE : status))
             .toList());
   }
 
@@ -156,7 +155,7 @@ class QuerySizeTest {
                     KnownNodes.NONE,
                     keys,
                     "12345678",
-                    List.of(rollout, rollout))
+                    List.of(rollout, new RolloutProgress(rollout.key(), 1, 1, 1, NAME, true)))
                 .withObservations(true, Map.of("abcd1234", NUMBER))
                 .payload());
     assertThat(status.failed().more()).isTrue();
@@ -286,10 +285,9 @@ class QuerySizeTest {
     List<ConsumerReport> own =
         SERVICES.stream()
             .limit(20)
-            .map(
-                one ->
-                    new ConsumerReport(
-                        NAME, "", one, 1000, 1, unreached, false, false, /* omitsNodes= */ false))
+            .map(one ->
+                new ConsumerReport(
+                    NAME, "", one, 1000, 1, unreached, false, false, /* omitsNodes= */ false))
             .toList();
     ConsumerReports found =
         received(Queries.DEPENDENCIES, ConsumerReports.answer(own, query.first(), false));
@@ -317,10 +315,8 @@ class QuerySizeTest {
     Optional<String> cluster = Optional.of("12345678");
     List<ConfigStatus.ProductStatus> products =
         NAMES.stream()
-            .map(
-                one ->
-                    new ConfigStatus.ProductStatus(
-                        one, 9999, "a".repeat(16), 9999, 9999, NUMBER, TEXT))
+            .map(one ->
+                new ConfigStatus.ProductStatus(one, 9999, "a".repeat(16), 9999, 9999, NUMBER, TEXT))
             .toList();
     for (int count : List.of(1, 1000)) {
       ConfigStatus status =

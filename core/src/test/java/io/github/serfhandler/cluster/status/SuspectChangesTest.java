@@ -10,8 +10,8 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.ObservedTask;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -49,11 +49,11 @@ class SuspectChangesTest {
   private final ManualClock clock = ManualClock.create();
   private SuspectChanges suspects = new SuspectChanges(clock);
   private Catalog catalog = Catalog.EMPTY;
-  private ConfigStore store;
+  private LocalStore store;
 
   @BeforeEach
   void startWithAnOldValue() throws InterruptedException {
-    store = new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 10, notice -> {});
+    store = new LocalStore(folder, new FileStore(clock, notice -> {}), clock, 10, notice -> {});
     suspects.configure(DB::equals);
     see("", UP);
     publish(1, "good");
@@ -302,10 +302,10 @@ class SuspectChangesTest {
   @Test
   void forgetsAStagedVersionThatWasRolledBack() throws InterruptedException {
     Update staged = update(DB, 2, "bad");
-    store.stage(staged, new StagedVersion(staged.version(), 1, "a", "web2"));
+    store.facade().stage(staged, new StagedVersion(staged.version(), 1, "a", "web2"));
     suspects.changed(DB, staged.version());
     assertThat(failCheck()).endsWith("config rollback shop db");
-    assertThat(store.giveBack(DB, "")).isTrue();
+    assertThat(store.facade().giveBack(DB, "")).isTrue();
     suspects.changed(DB, store.newest(DB).orElseThrow());
     see("", UP);
     assertThat(failCheck()).isEmpty();
@@ -355,12 +355,12 @@ class SuspectChangesTest {
   @Test
   void runsOnlyForLocalChangesAndDeadlines() throws InterruptedException {
     ObservedTask<JsonObject> saved =
-        new ObservedTask<>(
-            () -> {
-              suspects.update(store);
-              return suspects.json();
-            });
-    ObservedTask<List<Problem>> shown = new ObservedTask<>(suspects::problems);
+        new ObservedTask<>(() -> {
+          suspects.update(store);
+          return suspects.json();
+        });
+    ObservedTask<List<Problem>> shown =
+        new ObservedTask<>(suspects.problemChanges(), suspects::problems);
     see("", UP);
     assertThat(List.of(saved.runs(), shown.runs())).containsOnly(1);
     publish(2, "bad");

@@ -105,9 +105,8 @@ final class SimNode implements PlainNetwork {
     budget = freshBudget();
     convergence.clusterSize(cluster);
     convergence.subscribe(products, now);
-    disk.forEach(
-        (product, keys) ->
-            keys.forEach((key, revision) -> convergence.stored(product, key, revision, now)));
+    disk.forEach((product, keys) ->
+        keys.forEach((key, revision) -> convergence.stored(product, key, revision, now)));
     up = true;
   }
 

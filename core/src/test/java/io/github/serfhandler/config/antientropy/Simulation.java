@@ -1,15 +1,14 @@
 package io.github.serfhandler.config.antientropy;
 
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.testing.VirtualTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates a cluster in virtual time on one thread. The same seed gives the same run.
@@ -17,22 +16,12 @@ import org.jspecify.annotations.Nullable;
  * <p>By default, gossip has unlimited capacity, and {@link #gossip} decides whether a node misses a
  * broadcast altogether. After {@link #limitCapacity}, it decides whether a single packet is lost.
  */
-final class Simulation {
+final class Simulation extends VirtualTime {
   static final long SECOND = 1_000_000_000L;
   static final String PRODUCT = "product1";
 
   private static final long TO_ITSELF = 400_000;
   private static final long DIRECT_DELAY = 4_000_000;
-
-  /** A scheduled event for one node, or for the whole cluster if {@code node} is null. */
-  private record SimulatedEvent(
-      long at, long order, @Nullable SimNode node, @Nullable Runnable what)
-      implements Comparable<SimulatedEvent> {
-    @Override
-    public int compareTo(SimulatedEvent other) {
-      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
-    }
-  }
 
   final AntiEntropySettings settings;
   final SplittableRandom random;
@@ -45,7 +34,6 @@ final class Simulation {
   final Map<String, Map<String, Version>> newest = new HashMap<>();
 
   Gossip gossip = Gossip.PERFECT;
-  long now;
   long digests;
   long repairs;
   long pulls;
@@ -57,8 +45,6 @@ final class Simulation {
   /** Whether every pull fails. */
   boolean pullsFail;
 
-  private final PriorityQueue<SimulatedEvent> events = new PriorityQueue<>();
-  private long order;
   private boolean isCapacityLimited;
 
   Simulation(long seed, Set<String> products) {
@@ -127,13 +113,18 @@ final class Simulation {
     }
   }
 
-  void at(long time, Runnable what) {
-    events.add(new SimulatedEvent(time, order++, null, what));
-  }
-
   /** Schedules an action of a node, which is delayed while the node is slow or suspended. */
   void at(long time, SimNode node, Runnable what) {
-    events.add(new SimulatedEvent(time, order++, node, what));
+    at(
+        time,
+        () -> {
+          if (node.runsAt() > now) {
+            at(node.runsAt(), node, what);
+          } else {
+            what.run();
+            wake(node);
+          }
+        });
   }
 
   /** Sends a direct message, which is lost like any other. */
@@ -178,16 +169,14 @@ final class Simulation {
   }
 
   void deliver(SimNode node, Message message, long at) {
-    events.add(
-        new SimulatedEvent(
-            at,
-            order++,
-            node,
-            () -> {
-              if (node.up) {
-                message.reach(node, now);
-              }
-            }));
+    at(
+        at,
+        node,
+        () -> {
+          if (node.up) {
+            message.reach(node, now);
+          }
+        });
   }
 
   void pull(SimNode node, String product, SimNode from) {
@@ -212,33 +201,17 @@ final class Simulation {
     long next = Math.max(now, node.convergence().nextDeadline());
     if (next < node.wakesAt) {
       node.wakesAt = next;
-      events.add(new SimulatedEvent(next, order++, node, null));
+      at(next, node, () -> runIfDue(node));
     }
   }
 
-  /** Processes events until the virtual time reaches {@code end}. */
-  void runTo(long end) {
-    while (!events.isEmpty() && events.element().at() <= end) {
-      SimulatedEvent one = events.remove();
-      now = one.at();
-      SimNode node = one.node();
-      if (node != null && node.runsAt() > now) {
-        events.add(new SimulatedEvent(node.runsAt(), order++, node, one.what()));
-        continue;
-      }
-      if (one.what() != null) {
-        one.what().run();
-      } else if (node != null && node.wakesAt <= now) {
-        node.wakesAt = Long.MAX_VALUE;
-        if (node.up && node.convergence().nextDeadline() <= now) {
-          node.convergence().run(now);
-        }
-      }
-      if (node != null) {
-        wake(node);
+  private void runIfDue(SimNode node) {
+    if (node.wakesAt <= now) {
+      node.wakesAt = Long.MAX_VALUE;
+      if (node.up && node.convergence().nextDeadline() <= now) {
+        node.convergence().run(now);
       }
     }
-    now = end;
   }
 
   /**

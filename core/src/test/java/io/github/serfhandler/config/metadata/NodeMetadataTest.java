@@ -12,8 +12,8 @@ import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.files.FileStore;
@@ -97,7 +97,7 @@ class NodeMetadataTest {
   @Test
   void twoFirstRegistrationsAreNoConflict(@TempDir Path folder) throws Exception {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 1, notice -> {});
+    LocalStore store = new LocalStore(folder, files, Clock.systemUTC(), 1, notice -> {});
     for (boolean isRegistered : List.of(true, false)) {
       Key key = SharedMetadata.key("shop", isRegistered ? "db" : "web");
       UpdateResult unused = store.apply(shared(key, "primary", isRegistered), "test");

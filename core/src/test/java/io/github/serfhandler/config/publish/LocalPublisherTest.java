@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.ReplicaTest;
 import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.StagedVersion;
@@ -37,7 +37,7 @@ class LocalPublisherTest {
 
   @TempDir private Path folder;
   private final List<Key> sent = new ArrayList<>();
-  private Replica replica;
+  private LocalReplica replica;
   private LocalPublisher publisher;
 
   @BeforeEach
@@ -46,21 +46,21 @@ class LocalPublisherTest {
     publisher = publisher(replica, UnaryOperator.identity());
   }
 
-  private Replica replica(Trust trust) {
+  private LocalReplica replica(Trust trust) {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
     UpdateValidator validator =
         update ->
             update.content().filter(content -> content.member("bad").isPresent()).isPresent()
                 ? Optional.of("bad is not allowed")
                 : Optional.empty();
-    Replica created =
-        new Replica(
-            new ConfigStore(folder, files, Clock.systemUTC(), 3, notice -> {}), trust, validator);
+    LocalReplica created =
+        new LocalReplica(
+            new LocalStore(folder, files, Clock.systemUTC(), 3, notice -> {}), trust, validator);
     created.keep("shop");
     return created;
   }
 
-  private LocalPublisher publisher(Replica to, UnaryOperator<Update> signer) {
+  private LocalPublisher publisher(LocalReplica to, UnaryOperator<Update> signer) {
     return new LocalPublisher(
         to,
         new Broadcaster() {
@@ -95,9 +95,9 @@ class LocalPublisherTest {
   void refusesAChangeThatRequiresARollingUpdate() throws Exception {
     publish("{\"a\": 1}");
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    Replica strict =
-        new Replica(
-            new ConfigStore(folder, files, Clock.systemUTC(), 3, notice -> {}),
+    LocalReplica strict =
+        new LocalReplica(
+            new LocalStore(folder, files, Clock.systemUTC(), 3, notice -> {}),
             Trust.EVERYONE,
             ReplicaTest.ROLLING);
     strict.keep("shop");
@@ -128,7 +128,7 @@ class LocalPublisherTest {
 
   private void stage(long number) throws InterruptedException {
     Update update = Update.of(DB, number, object("{\"staged\": true}"));
-    replica.stage(update, new StagedVersion(update.version(), 1, "0", "web1"));
+    replica.facade().stage(update, new StagedVersion(update.version(), 1, "0", "web1"));
   }
 
   @ParameterizedTest
@@ -151,7 +151,7 @@ class LocalPublisherTest {
   @Test
   void writesAboveEveryNumberThatIsInUse() throws Exception {
     stage(3);
-    replica.giveBack(DB, "");
+    replica.facade().giveBack(DB, "");
     publish("{\"after\": \"rollback\"}");
     assertThat(newest().number()).isEqualTo(4);
 

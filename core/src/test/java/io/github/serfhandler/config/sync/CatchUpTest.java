@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.ProductSubscription;
-import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.testing.RecordingLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -28,6 +25,7 @@ class CatchUpTest implements CatchUp.Cluster {
   private long now;
   private boolean remembersOthers;
   private boolean hasKeys = true;
+  private final PartitionHealDetector healing = new PartitionHealDetector();
   private final CatchUp catchUp = new CatchUp(this, () -> now, log);
 
   @Override
@@ -55,15 +53,13 @@ class CatchUpTest implements CatchUp.Cluster {
     Catalog catalog =
         Catalog.of(
             Stream.of(names)
-                .map(
-                    name ->
-                        Fixtures.member(
-                            name,
-                            MemberStatus.ALIVE,
-                            name.startsWith("lb") ? "products=edge" : "products=shop"))
+                .map(name ->
+                    Fixtures.member(
+                        name,
+                        MemberStatus.ALIVE,
+                        name.startsWith("lb") ? "products=edge" : "products=shop"))
                 .toList());
-    ProductSubscription shop = ProductSubscription.of(List.of("shop"), List.of());
-    catchUp.members(new Snapshot("self", catalog, catalog.view(shop), Map.of(), Map.of(), shop));
+    catchUp.members(catalog.nodes(), healing.seen(names.length + 1));
     catchUp.subscribe(Set.of("shop"));
   }
 
@@ -95,6 +91,26 @@ class CatchUpTest implements CatchUp.Cluster {
   }
 
   @Test
+  void aProductIsNoLongerDoneAsSoonAsAPartitionHasHealed() {
+    members();
+    assertThat(catchUp.isDone("shop")).isFalse();
+    assertThat(mayWrite()).isTrue();
+    assertThat(catchUp.isDone("shop")).isTrue();
+    catchUp.members(List.of(), /* hasHealed= */ true);
+    assertThat(catchUp.isDone("shop")).as("before the loop has run").isFalse();
+  }
+
+  @Test
+  void aLateClientDoesNotDependOnTheLoop() {
+    members("a");
+    catchUp.step();
+    assertThat(catchUp.isDone("shop")).isFalse();
+    now += CatchUp.LIMIT.toNanos();
+    assertThat(catchUp.isDone("shop")).isTrue();
+    assertThat(catchUp.isDone("mail")).isFalse();
+  }
+
+  @Test
   void aWaitThatBeganBeforeTheRejoinLastsUntilTheComparison() {
     remembersOthers = true;
     members();
@@ -112,6 +128,7 @@ class CatchUpTest implements CatchUp.Cluster {
     remembersOthers = true;
     members("a");
     assertThat(mayWrite()).isFalse();
+    healing.lost();
     catchUp.lost();
     assertThat(mayWrite()).isTrue();
     members();

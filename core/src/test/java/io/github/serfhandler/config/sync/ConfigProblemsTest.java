@@ -8,8 +8,8 @@ import static org.assertj.core.groups.Tuple.tuple;
 
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.SigningKey;
@@ -112,8 +112,9 @@ class ConfigProblemsTest {
   @Test
   void namesWhyAValueIsRejectedAndWhatToDo() throws Exception {
     node.store(PeerNode.update("db", 1, 1));
-    Replica replica =
-        new Replica(node.replica.store(), Trust.EVERYONE, update -> Optional.of("/ needs host"));
+    LocalReplica replica =
+        new LocalReplica(
+            node.replica.store(), Trust.EVERYONE, update -> Optional.of("/ needs host"));
     problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 2, 1), "event"))
         .isInstanceOf(RejectedException.class);
@@ -131,7 +132,8 @@ class ConfigProblemsTest {
   @Test
   void namesAVersionThatIsNotTrustedWhileItComes() throws Exception {
     Trust trust = Trust.of(List.of(SigningKey.generate("ops").publicKey()));
-    Replica replica = new Replica(node.replica.store(), trust, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica =
+        new LocalReplica(node.replica.store(), trust, UpdateValidator.ACCEPT_ALL);
     problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThat(all()).isEmpty();
     for (int i = 0; i < 3; i++) {
@@ -152,7 +154,8 @@ class ConfigProblemsTest {
   void forgetsAVersionThatIsNotTrustedAfterATrustedOne() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Trust trust = Trust.of(List.of(pair.publicKey()));
-    Replica replica = new Replica(node.replica.store(), trust, UpdateValidator.ACCEPT_ALL);
+    LocalReplica replica =
+        new LocalReplica(node.replica.store(), trust, UpdateValidator.ACCEPT_ALL);
     problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 1, 1), "event"))
         .isInstanceOf(RejectedException.class);
@@ -202,7 +205,7 @@ class ConfigProblemsTest {
     node.store(PeerNode.update("a", 1, 1));
     List<Integer> seen = new ArrayList<>();
     Reactions tasks = new Reactions(() -> 0, () -> {});
-    tasks.add("problems", Duration.ZERO, () -> seen.add(all().size()));
+    tasks.add("problems", Duration.ZERO, problems.changes(), () -> seen.add(all().size()));
     tasks.run();
     refresh();
     problems.limit(Optional.empty());

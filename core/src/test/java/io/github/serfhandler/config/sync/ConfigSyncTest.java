@@ -11,8 +11,9 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -70,15 +71,15 @@ class ConfigSyncTest {
       SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
   private final AtomicLong now = new AtomicLong();
   private final RecordingLog log = new RecordingLog();
-  private Replica replica;
+  private LocalReplica replica;
   private ConfigSync sync;
 
   @BeforeEach
   void start() {
     Clock clock = Clock.systemUTC();
     FileStore files = new FileStore(clock, notice -> {});
-    ConfigStore store = new ConfigStore(confDir, files, clock, 1, notice -> {});
-    replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    LocalStore store = new LocalStore(confDir, files, clock, 1, notice -> {});
+    replica = new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     SyncSettings settings =
         new SyncSettings(
             Duration.ofMinutes(1), Publisher.Limits.DEFAULT, Optional.empty(), Optional.empty());
@@ -88,7 +89,7 @@ class ConfigSyncTest {
             settings,
             new PeerPort(new SocketStore()),
             replica,
-            new ConfigIndex(replica.store(), Clock.systemUTC()),
+            new ConfigIndex(replica.store().facade(), Clock.systemUTC()),
             client,
             Budgets.unlimited(),
             PeerMessages.none(),
@@ -264,18 +265,16 @@ class ConfigSyncTest {
     Update large = PeerNode.update("large", 1, 5_000);
     assertThat(replica.store().applyAll(List.of(large), "test")).hasSize(1);
     await()
-        .untilAsserted(
-            () -> {
-              sync.send(large.key());
-              now.addAndGet(Duration.ofSeconds(4).toNanos());
-              assertThat(log.visibleLines())
-                  .filteredOn(
-                      line -> line.contains("cannot send a version to a node that lacks it"))
-                  .singleElement()
-                  .asString()
-                  .contains("shop/large", "peer.listen");
-              assertThat(sync.problems()).asString().contains("shop/large", "peer.listen");
-            });
+        .untilAsserted(() -> {
+          sync.send(large.key());
+          now.addAndGet(Duration.ofSeconds(4).toNanos());
+          assertThat(log.visibleLines())
+              .filteredOn(line -> line.contains("cannot send a version to a node that lacks it"))
+              .singleElement()
+              .asString()
+              .contains("shop/large", "peer.listen");
+          assertThat(sync.problems()).asString().contains("shop/large", "peer.listen");
+        });
   }
 
   @Test
@@ -330,11 +329,10 @@ class ConfigSyncTest {
       sync.digestReceived(digest);
     }
     await()
-        .until(
-            () -> {
-              System.gc();
-              return digests.stream().filter(digest -> digest.get() != null).count() <= 21;
-            });
+        .until(() -> {
+          System.gc();
+          return digests.stream().filter(digest -> digest.get() != null).count() <= 21;
+        });
     sent.countDown();
   }
 

@@ -156,6 +156,7 @@ class EarlierMessagesTest {
             SECRET,
             peer.replica,
             peer.index,
+            peer.keys,
             peer.log)) {
       peer.replica.share(Set.of("shop"));
       URI port = URI.create("http://" + PeerClient.text(server.address()) + PeerClient.PATH);

@@ -10,8 +10,8 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.Publisher;
@@ -57,7 +57,7 @@ class FrozenDirectDigestsTest {
     FrozenPeer peer = new FrozenPeer("m2", members);
     Clock clock = Clock.systemUTC();
     FileStore files = new FileStore(clock, notice -> {});
-    ConfigStore store = new ConfigStore(confDir, files, clock, 1, notice -> {});
+    LocalStore store = new LocalStore(confDir, files, clock, 1, notice -> {});
     try (FakeAgent agent = FakeAgent.start();
         SerfClient client =
             SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
@@ -70,8 +70,8 @@ class FrozenDirectDigestsTest {
                     Optional.empty(),
                     Optional.empty()),
                 new PeerPort(new SocketStore()),
-                new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
-                new ConfigIndex(store, clock),
+                new LocalReplica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
+                new ConfigIndex(store.facade(), clock),
                 client,
                 Budgets.unlimited(),
                 peer.messages(),

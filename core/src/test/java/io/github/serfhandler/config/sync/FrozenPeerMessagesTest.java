@@ -120,6 +120,7 @@ class FrozenPeerMessagesTest {
                 SECRET,
                 node.replica,
                 node.index,
+                node.keys,
                 node.log);
         Socket socket = new Socket(server.address().getAddress(), server.address().getPort())) {
       socket.setSoTimeout(30_000);

@@ -19,18 +19,18 @@ class PartitionHealDetectorTest {
   void comparesOnTheSmallerSideOfASplit() {
     assertThat(detector.seen(100)).isTrue();
     assertThat(detector.seen(10)).isFalse();
-    for (int alive = 11; alive < 15; alive++) {
+    for (int alive = 11; alive < 20; alive++) {
       assertThat(detector.seen(alive)).isFalse();
     }
-    assertThat(detector.seen(15)).isTrue();
+    assertThat(detector.seen(20)).isTrue();
     assertThat(detector.seen(100)).isTrue();
   }
 
   @Test
-  void comparesInASmallClusterWhenANodeReturns() {
+  void onlyTheNodeThatReturnsToASmallClusterCompares() {
     assertThat(detector.seen(3)).isTrue();
     assertThat(detector.seen(2)).isFalse();
-    assertThat(detector.seen(3)).isTrue();
+    assertThat(detector.seen(3)).isFalse();
     assertThat(detector.seen(1)).isFalse();
     assertThat(detector.seen(2)).isTrue();
   }

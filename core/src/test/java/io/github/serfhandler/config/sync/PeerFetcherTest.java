@@ -6,27 +6,38 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ChangeSet;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyChange;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.SetAnnouncement;
+import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +82,78 @@ class PeerFetcherTest {
           .hasSize(many.length + 3)
           .contains("key0 version 2", "key1 version 6", "gone version 2 (deleted)");
     }
+  }
+
+  private static SetAnnouncement publishSet(PeerNode node, String... keys)
+      throws InterruptedException {
+    try (ChangeSet set = new ChangeSet(node.replica.store())) {
+      Stream.of(keys).forEach(key -> set.add(update(key, 1, 1)));
+      ChangeSetId id = node.replica.publish(set, "publish").id().orElseThrow();
+      node.refresh();
+      return new SetAnnouncement("shop", id, "node0");
+    }
+  }
+
+  private static void fetch(PeerFetcher fetcher, PeerNode node, SetAnnouncement set) {
+    fetcher.fetch(set);
+    await().until(() -> node.log.lines().toString().contains("fetched " + set.set()));
+  }
+
+  @Test
+  void aNodeThatReturnsGetsASetTogetherWithThoseThatItHasMissed() throws Exception {
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
+    List<Integer> changes = new CopyOnWriteArrayList<>();
+    b.replica.addListener(
+        new KeyChange.Listener() {
+          @Override
+          public void changed(Key key, Version version) {
+            changes.add(1);
+          }
+
+          @Override
+          public void changedTogether(List<KeyChange> set) {
+            changes.add(set.size());
+          }
+        });
+    publishSet(a, "missed1", "missed2");
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher(server)) {
+      fetch(fetcher, b, publishSet(a, "first1", "first2"));
+      fetch(fetcher, b, publishSet(a, "second1", "second2"));
+    }
+    assertThat(changes).containsExactly(4, 2);
+    assertThat(b.log.lines()).filteredOn(line -> line.contains("compared")).hasSize(1);
+  }
+
+  @Test
+  void aSeriesOfPullsListsOnlyRecentKeysUntilOneFindsNothing() throws Exception {
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
+    Clock past = Clock.offset(Clock.systemUTC(), Duration.ofHours(-1));
+    FileStore files = new FileStore(past, notice -> {});
+    LocalStore earlier = new LocalStore(temp.resolve("a"), files, past, 1, notice -> {});
+    var unused = earlier.apply(update("first", 1, 1), "test");
+    a.refresh();
+    try (PeerServer server = a.serve()) {
+      Puller puller =
+          new Puller(Scheduler.SYSTEM, b.replica, b.keys, new PeerClient(PeerNode.SECRET), b.log);
+      assertThat(pull(puller, server, b)).containsExactly("first version 1");
+
+      unused = earlier.apply(update("missed", 1, 1), "test");
+      a.store(update("recent", 1, 1));
+      assertThat(pull(puller, server, b)).containsExactly("first version 1", "recent version 1");
+      assertThat(pull(puller, server, b)).hasSize(2);
+      assertThat(pull(puller, server, b)).contains("missed version 1");
+    }
+  }
+
+  private static List<String> pull(Puller puller, PeerServer from, PeerNode to)
+      throws InterruptedException {
+    try (Puller.Transfer transfer = puller.from("node0", from.address(), "shop")) {
+      transfer.all(/* mayContinue= */ true, hasAll -> {});
+    }
+    return to.versions();
   }
 
   @Test

@@ -3,9 +3,9 @@ package io.github.serfhandler.config.sync;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -30,8 +30,9 @@ import java.util.Set;
 final class PeerNode {
   static final PeerSecret SECRET = PeerSecret.of("correct horse battery");
 
-  final Replica replica;
+  final LocalReplica replica;
   final ConfigIndex index;
+  final CurrentKeys keys;
   final RecordingLog log = new RecordingLog();
 
   PeerNode(Path directory, UpdateValidator validator) {
@@ -41,9 +42,11 @@ final class PeerNode {
   PeerNode(Path directory, UpdateValidator validator, Trust trust) {
     Clock clock = Clock.systemUTC();
     FileStore files = new FileStore(clock, notice -> {});
-    ConfigStore store = new ConfigStore(directory, files, clock, 1, notice -> {});
-    replica = new Replica(store, trust, validator);
-    index = new ConfigIndex(store, clock);
+    LocalStore store = new LocalStore(directory, files, clock, 1, notice -> {});
+    replica = new LocalReplica(store, trust, validator);
+    index = new ConfigIndex(store.facade(), clock);
+    keys = new CurrentKeys(replica, index);
+    replica.share(Set.of("shop"));
   }
 
   static Update update(String key, long version, int length) {
@@ -52,11 +55,12 @@ final class PeerNode {
   }
 
   void store(Update... updates) throws InterruptedException {
-    var unused = replica.applyAll(List.of(updates), "test");
+    var unused = replica.facade().applyAll(List.of(updates), "test");
     refresh();
   }
 
   void refresh() throws InterruptedException {
+    keys.refresh();
     ConfigIndex.Refreshed unused = index.refresh(Set.of("shop"));
   }
 
@@ -72,20 +76,21 @@ final class PeerNode {
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     PeerServer server =
         new PeerServer(
-            Scheduler.SYSTEM, new PeerPort(new SocketStore()), any, SECRET, replica, index, log);
-    replica.share(Set.of("shop"));
+            Scheduler.SYSTEM,
+            new PeerPort(new SocketStore()),
+            any,
+            SECRET,
+            replica,
+            index,
+            keys,
+            log);
     return server;
   }
 
   PeerFetcher fetcher(PeerServer... servers) {
     PeerFetcher fetcher =
         new PeerFetcher(
-            Scheduler.SYSTEM,
-            replica,
-            index,
-            new PeerClient(SECRET),
-            (product, problem) -> {},
-            log);
+            Scheduler.SYSTEM, replica, keys, new PeerClient(SECRET), (product, problem) -> {}, log);
     List<Member> members = new ArrayList<>();
     for (PeerServer server : servers) {
       members.add(member("node" + members.size(), "" + server.address().getPort()));

@@ -161,16 +161,16 @@ class PeerServerTest {
     InetSocketAddress address = server.address();
     assertThatThrownBy(() -> client.keys(address, "other", ""))
         .hasMessageEndingWith("it does not have this product");
-    assertThatThrownBy(
-            () ->
-                new PeerServer(
-                    Scheduler.SYSTEM,
-                    new PeerPort(new SocketStore()),
-                    address,
-                    PeerNode.SECRET,
-                    node.replica,
-                    node.index,
-                    node.log))
+    assertThatThrownBy(() ->
+            new PeerServer(
+                Scheduler.SYSTEM,
+                new PeerPort(new SocketStore()),
+                address,
+                PeerNode.SECRET,
+                node.replica,
+                node.index,
+                node.keys,
+                node.log))
         .isInstanceOf(PeerException.class)
         .hasMessageContaining("cannot open the peer port 127.0.0.1:" + address.getPort())
         .hasMessageEndingWith("set peer.listen to an address of this machine and a free port");
@@ -193,14 +193,13 @@ class PeerServerTest {
           .hasMessageContaining("no response within");
       CompletableFuture<Throwable> thrown = new CompletableFuture<>();
       Thread waiting =
-          new Thread(
-              () -> {
-                try {
-                  thrown.complete(new AssertionError(client.keys(address, "shop", "")));
-                } catch (InterruptedException | PeerException e) {
-                  thrown.complete(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              thrown.complete(new AssertionError(client.keys(address, "shop", "")));
+            } catch (InterruptedException | PeerException e) {
+              thrown.complete(e);
+            }
+          });
       silent.accept().close(); // Discard the connection of the previous request.
       waiting.start();
       try (Socket unused = silent.accept()) {
@@ -221,16 +220,15 @@ class PeerServerTest {
             "HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n" + "x".repeat(50))) {
       try (ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
         CompletableFuture<Void> answered =
-            CompletableFuture.runAsync(
-                () -> {
-                  try (Socket socket = listener.accept()) {
-                    socket.getOutputStream().write(reply.getBytes(ISO_8859_1));
-                    socket.shutdownOutput();
-                    socket.getInputStream().readAllBytes();
-                  } catch (IOException e) {
-                    return; // The client has disconnected.
-                  }
-                });
+            CompletableFuture.runAsync(() -> {
+              try (Socket socket = listener.accept()) {
+                socket.getOutputStream().write(reply.getBytes(ISO_8859_1));
+                socket.shutdownOutput();
+                socket.getInputStream().readAllBytes();
+              } catch (IOException e) {
+                return; // The client has disconnected.
+              }
+            });
         InetSocketAddress address = (InetSocketAddress) listener.getLocalSocketAddress();
         assertThatThrownBy(() -> client.keys(address, "shop", ""))
             .isInstanceOf(PeerException.class);

@@ -102,15 +102,17 @@ class ResignerTest {
     PeerNode node =
         node("a", BOTH, key(OLD).sign(update("db", 1, 1)), key(OLD).sign(update("db", 2, 2)));
     Update staged = update("db", 3, 3);
-    node.replica.stage(
-        staged,
-        new StagedVersion(
-            staged.version(),
-            1,
-            "1/1",
-            "a",
-            "",
-            new StagedVersion.Baseline(Set.of(), Map.of(), Set.of())));
+    node.replica
+        .facade()
+        .stage(
+            staged,
+            new StagedVersion(
+                staged.version(),
+                1,
+                "1/1",
+                "a",
+                "",
+                new StagedVersion.Baseline(Set.of(), Map.of(), Set.of())));
     assertThat(resign().responses().values())
         .singleElement()
         .satisfies(one -> assertThat(one.staged()).containsExactly(DB));

@@ -8,8 +8,8 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
@@ -34,13 +34,13 @@ class UnsubscribedProductsTest {
 
   private final RecordingLog log = new RecordingLog();
   private final FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-  private ConfigStore store;
+  private LocalStore store;
   private UnsubscribedProducts left;
   private MemberStatus other = MemberStatus.ALIVE;
 
   @BeforeEach
   void subscribe() throws Exception {
-    store = new ConfigStore(conf, files, Clock.systemUTC(), 10, notice -> {});
+    store = new LocalStore(conf, files, Clock.systemUTC(), 10, notice -> {});
     for (String product : BOTH) {
       store.apply(Update.of(new Key(product, "db"), 1, JsonObject.EMPTY), "test");
       store.apply(Update.of(new Key(product, "edited"), 1, JsonObject.EMPTY), "test");

@@ -78,11 +78,10 @@ class ChangeCommandsIT {
       Path version = folder.resolve("v");
       Awaitility.await()
           .atMost(LONG)
-          .until(
-              () ->
-                  Files.exists(version)
-                      && Files.readString(version).equals("1000\n")
-                      && commands.files().progress("shop/db").reason().isEmpty());
+          .until(() ->
+              Files.exists(version)
+                  && Files.readString(version).equals("1000\n")
+                  && commands.files().progress("shop/db").reason().isEmpty());
       assertThat(Files.readString(folder.resolve("last"))).contains("\"version\":1000");
       assertThat(Files.readAllLines(folder.resolve("runs"))).hasSizeLessThan(20);
     }
@@ -126,10 +125,9 @@ class ChangeCommandsIT {
     assertThat(log.lines(Level.WARNING)).hasSize(3).allMatch(line -> line.contains("next start"));
     Awaitility.await()
         .atMost(LONG)
-        .untilAsserted(
-            () ->
-                assertThat(Thread.getAllStackTraces().keySet())
-                    .noneMatch(thread -> thread.getName().startsWith("files-the command")));
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .noneMatch(thread -> thread.getName().startsWith("files-the command")));
   }
 
   @Test

@@ -223,11 +223,11 @@ class ChangeCommandsTest {
     for (String self : List.of("a", "b")) {
       Commands commands = commands(spread);
       commands.files.submit(new Snapshot(self, catalog, View.EMPTY, Map.of()));
-      commands.files.setRolling("shop/db", true);
+      commands.files.setRolling(List.of("shop/db"), true);
       commands.changed(new Key("shop", "db"), version(1));
       pass(commands, Duration.ofSeconds(1));
       assertThat(runs).hasSize(1);
-      commands.files.setRolling("shop/db", false);
+      commands.files.setRolling(List.of("shop/db"), false);
       commands.changed(new Key("shop", "db"), version(2));
       long changed = Duration.ofNanos(now - START).toSeconds();
       pass(commands, Duration.ofSeconds(2));

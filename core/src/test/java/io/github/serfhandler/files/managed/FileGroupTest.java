@@ -380,14 +380,14 @@ class FileGroupTest {
     FileGroupFixture fixture = new FileGroupFixture(folder, spec);
     fixture.outcome = what -> FileGroupFixture.exited(1);
     fixture.offer("0");
-    Progress failure = fixture.group.progress("shop/db");
+    Progress failure = fixture.group.progress(List.of("shop/db"));
     assertThat(failure.hasFailed()).isTrue();
     List<Progress> seen = new ArrayList<>();
-    fixture.logged = () -> seen.add(fixture.group.progress("shop/db"));
+    fixture.logged = () -> seen.add(fixture.group.progress(List.of("shop/db")));
     fixture.outcome = what -> FileGroupFixture.exited(0);
     fixture.pass(Duration.ofSeconds(5));
     assertThat(seen).isNotEmpty().allMatch(one -> !one.hasFailed() || one.equals(failure));
-    assertThat(fixture.group.progress("shop/db")).isEqualTo(Progress.DONE);
+    assertThat(fixture.group.progress(List.of("shop/db"))).isEqualTo(Progress.DONE);
   }
 
   @ParameterizedTest

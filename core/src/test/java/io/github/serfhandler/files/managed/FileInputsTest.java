@@ -71,11 +71,10 @@ class FileInputsTest {
       expect("b", "a=22");
       await()
           .pollInSameThread()
-          .untilAsserted(
-              () -> {
-                tasks.run();
-                assertThat(problems).hasValue(1);
-              });
+          .untilAsserted(() -> {
+            tasks.run();
+            assertThat(problems).hasValue(1);
+          });
     }
   }
 

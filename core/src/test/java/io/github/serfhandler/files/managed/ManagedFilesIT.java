@@ -227,11 +227,10 @@ class ManagedFilesIT {
         outputs.offer(TextRenderer.snapshot("one"));
       }
       await()
-          .untilAsserted(
-              () -> {
-                outputs.offer(TextRenderer.snapshot("one"));
-                assertThat(path).hasContent("one");
-              });
+          .untilAsserted(() -> {
+            outputs.offer(TextRenderer.snapshot("one"));
+            assertThat(path).hasContent("one");
+          });
       // Only the daemon writes this content, and the marker is removed only when its reload ends.
       outputs.offer(TextRenderer.snapshot("two"));
       await().until(() -> Files.readString(path).equals("two") && !isPending());

@@ -199,11 +199,10 @@ class OrderOfEffectsTest {
         String text = Files.exists(file) ? FileGroupFixture.read(file) : "";
         text.lines()
             .filter(line -> line.startsWith(key + "="))
-            .forEach(
-                line ->
-                    assertThat(Long.parseLong(line.substring(key.length() + 1)))
-                        .as("%s shows %s", name, key)
-                        .isGreaterThanOrEqualTo(version));
+            .forEach(line ->
+                assertThat(Long.parseLong(line.substring(key.length() + 1)))
+                    .as("%s shows %s", name, key)
+                    .isGreaterThanOrEqualTo(version));
       }
     }
 
@@ -326,7 +325,7 @@ class OrderOfEffectsTest {
     }
   }
 
-  /** A slow disk separates the writes of two keys by seconds. */
+  /** A slow disk separates the renames of a change set's two files by seconds. */
   @Example
   void keysThatChangeTogetherRunEachCommandOnce() throws Exception {
     Path folder = Files.createTempDirectory("effects");
@@ -336,15 +335,14 @@ class OrderOfEffectsTest {
       world.files.submit(TextRenderer.snapshot("n1"));
       world.pass(Duration.ofMinutes(1));
       world.runs = 0;
-      world.files.setPaused(true);
+      Path journal = Files.createDirectories(folder.resolve(".serf-handler")).resolve("change-set");
+      Files.writeString(journal, "incomplete");
       for (String key : KEYS) {
-        world.files.setRolling(key, true);
         world.publish(key);
         world.pass(Duration.ofSeconds(20));
       }
       assertThat(world.runs).isZero();
-      assertThat(folder.resolve("both.cfg")).hasContent("p/a=1\np/b=1");
-      world.files.setPaused(false);
+      Files.writeString(journal, "");
       world.pass(Duration.ofMinutes(1));
       assertThat(world.runs).as("one restart and one reload").isEqualTo(2);
       assertThat(world.delivered).isEqualTo(world.published);

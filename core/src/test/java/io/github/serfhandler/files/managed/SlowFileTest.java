@@ -116,11 +116,10 @@ class SlowFileTest {
           .until(() -> Files.exists(folder.resolve("a")) && managed.progress("shop/db").isDone());
       await().until(() -> managed.status().get(0).counters().updates() == 1);
       text.stale = true;
-      whenAsked.set(
-          () -> {
-            managed.configurationChanged("shop/db");
-            waitFor(begun);
-          });
+      whenAsked.set(() -> {
+        managed.configurationChanged("shop/db");
+        waitFor(begun);
+      });
       assertThat(managed.progress("shop/db")).isEqualTo(Progress.inProgress("updating a"));
       answered.countDown();
     }
@@ -154,13 +153,12 @@ class SlowFileTest {
   void closingEndsASlowTemplate() {
     CountDownLatch begun = new CountDownLatch(1);
     Slow endless =
-        new Slow(
-            () -> {
-              begun.countDown();
-              while (!Thread.currentThread().isInterrupted()) {
-                Thread.onSpinWait();
-              }
-            });
+        new Slow(() -> {
+          begun.countDown();
+          while (!Thread.currentThread().isInterrupted()) {
+            Thread.onSpinWait();
+          }
+        });
     try (ManagedFiles managed =
         FilesWithoutRules.start(List.of(file("a", endless)), store, folder, log)) {
       managed.offer(TextRenderer.snapshot("one"));
@@ -174,13 +172,12 @@ class SlowFileTest {
   void warnsOnceOfADiskThatDoesNotRespond() {
     FileGroupFixture[] fixture = new FileGroupFixture[1];
     Slow slow =
-        new Slow(
-            () -> {
-              fixture[0].group.reportHanging();
-              fixture[0].now += Duration.ofSeconds(31).toNanos();
-              fixture[0].group.reportHanging();
-              fixture[0].group.reportHanging();
-            });
+        new Slow(() -> {
+          fixture[0].group.reportHanging();
+          fixture[0].now += Duration.ofSeconds(31).toNanos();
+          fixture[0].group.reportHanging();
+          fixture[0].group.reportHanging();
+        });
     fixture[0] = new FileGroupFixture(folder, file("a", slow));
     fixture[0].offer("one");
     assertThat(fixture[0].log.lines(Level.WARNING))

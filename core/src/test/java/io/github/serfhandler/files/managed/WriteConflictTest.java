@@ -74,11 +74,10 @@ class WriteConflictTest {
   void twoAgentsWithBlocksInOneFileDoNotDisturbEachOther() {
     List<FileGroupFixture> agents =
         Stream.of("east", "west")
-            .map(
-                name ->
-                    new FileGroupFixture(
-                        folder.resolve(name),
-                        TextRenderer.file(folder.resolve("hosts")).block(name).build()))
+            .map(name ->
+                new FileGroupFixture(
+                    folder.resolve(name),
+                    TextRenderer.file(folder.resolve("hosts")).block(name).build()))
             .toList();
     for (int i = 0; i < 9; i++) {
       for (FileGroupFixture agent : agents) {

@@ -327,11 +327,10 @@ class AgentHandlersTest {
             new SerfHandlerProxy().register("web", handler).register("web", web),
             settings(EVER, 4));
     ObservedTask<AgentHandlers> retries =
-        new ObservedTask<>(
-            () -> {
-              queues.retryCallbacks();
-              return queues;
-            });
+        new ObservedTask<>(() -> {
+          queues.retryCallbacks();
+          return queues;
+        });
     full.set(true);
     passed(member("self", "role=web"));
     assertThat(web.next()).isEqualTo("join self");
@@ -630,10 +629,9 @@ class AgentHandlersTest {
     begin("web");
     event("dream", "");
     Awaitility.await("log line")
-        .untilAsserted(
-            () ->
-                assertThat(log.lines(INFO))
-                    .containsExactly("INFO user event dream: event not handled"));
+        .untilAsserted(() ->
+            assertThat(log.lines(INFO))
+                .containsExactly("INFO user event dream: event not handled"));
     assertThat(counters.notHandled.get()).isEqualTo(1);
     assertThat(counters.noHandler.get()).isEqualTo(0);
   }
@@ -659,11 +657,10 @@ class AgentHandlersTest {
     assertThat(db.next()).isEqualTo("note 1");
     // The call of the web handler may still be running, although its note was read.
     Awaitility.await("web is gone")
-        .untilAsserted(
-            () ->
-                assertThat(queues.statuses())
-                    .extracting(HandlerStatus::name)
-                    .containsExactly("db", "all"));
+        .untilAsserted(() ->
+            assertThat(queues.statuses())
+                .extracting(HandlerStatus::name)
+                .containsExactly("db", "all"));
     passed(member("self", "role=web"), member("b"));
     assertThat(web.next()).isEqualTo("join b,self");
     assertThat(db.rest()).isEmpty();
@@ -972,11 +969,10 @@ class AgentHandlersTest {
   }
 
   private ObservedTask<Path> statusFile() {
-    return new ObservedTask<>(
-        () -> {
-          queues.writeStatus();
-          return conf.resolve(".serf-handler/handlers.json");
-        });
+    return new ObservedTask<>(() -> {
+      queues.writeStatus();
+      return conf.resolve(".serf-handler/handlers.json");
+    });
   }
 
   @Test

@@ -15,7 +15,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -68,7 +68,7 @@ class ConfigCallbacksTest {
   private final Set<Long> failing = ConcurrentHashMap.newKeySet();
   private volatile CountDownLatch gate = new CountDownLatch(0);
   private SerfHandlerProxy proxy;
-  private Replica replica;
+  private LocalReplica replica;
   private AgentHandlers handlers;
 
   private class Recorder extends ConfigHandler {
@@ -184,9 +184,9 @@ class ConfigCallbacksTest {
     apply(update(DB, 1));
     assertCalls(1);
     replica.store().readers().track(DB);
-    replica.stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
+    replica.facade().stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
     assertCalls(2);
-    replica.giveBack(DB, "");
+    replica.facade().giveBack(DB, "");
     assertCalls(1);
     assertThat(replica.store().readers().wasDelivered(DB, staged.version())).isTrue();
   }
@@ -194,7 +194,7 @@ class ConfigCallbacksTest {
   @Test
   void doesNotRepeatAStagedVersionWhenItIsPublished() throws InterruptedException {
     Update staged = update(DB, 1);
-    replica.stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
+    replica.facade().stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
     assertCalls(1);
     apply(staged);
     apply(update(DB, 2));
@@ -204,9 +204,9 @@ class ConfigCallbacksTest {
   @Test
   void reportsTheRollbackOfANewKeyAsADeletion() throws InterruptedException {
     Update staged = update(DB, 1);
-    replica.stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
+    replica.facade().stage(staged, new StagedVersion(staged.version(), 1, "a", "web1"));
     assertCalls(1);
-    replica.giveBack(DB, "");
+    replica.facade().giveBack(DB, "");
     assertThat(calls.take()).isEqualTo("db 1 deleted");
   }
 
@@ -249,7 +249,8 @@ class ConfigCallbacksTest {
     Reactions retries = new Reactions(System::nanoTime, () -> {});
     retries.add("retries", Duration.ZERO, handlers::retryCallbacks);
     retries.run();
-    ObservedTask<List<Problem>> shown = new ObservedTask<>(handlers::problems);
+    ObservedTask<List<Problem>> shown =
+        new ObservedTask<>(handlers.problemChanges(), handlers::problems);
     failing.add(1L);
     assertThat(publish(1)).isEqualTo("ok");
     assertCalls(1);
@@ -260,11 +261,10 @@ class ConfigCallbacksTest {
     assertThat(shown.get()).hasSize(1);
     failing.clear();
     await()
-        .until(
-            () -> {
-              retries.run();
-              return problems().isEmpty();
-            });
+        .until(() -> {
+          retries.run();
+          return problems().isEmpty();
+        });
   }
 
   @Test

@@ -3,8 +3,8 @@ package io.github.serfhandler.handler.dispatch;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
-import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.discovery.Discovery;
@@ -127,10 +127,10 @@ final class DaemonFixture implements AutoCloseable {
   }
 
   /** Creates a replica of the configuration in a folder. */
-  static Replica replica(Path folder) {
+  static LocalReplica replica(Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
-    return new Replica(
-        new ConfigStore(folder, store, Clock.systemUTC(), 10, notice -> {}),
+    return new LocalReplica(
+        new LocalStore(folder, store, Clock.systemUTC(), 10, notice -> {}),
         Trust.EVERYONE,
         UpdateValidator.ACCEPT_ALL);
   }

@@ -224,11 +224,10 @@ class FakeStreamIT {
     user(1, "note", "a");
     assertThat(web.next()).isEqualTo("note a");
     Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThat(Thread.getAllStackTraces().keySet())
-                    .extracting(Thread::getName)
-                    .doesNotContain("handler-events", "handler-delivery"));
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .extracting(Thread::getName)
+                .doesNotContain("handler-events", "handler-delivery"));
     user(2, "note", "b");
     assertThat(web.next()).isEqualTo("note b");
   }
@@ -398,14 +397,13 @@ class FakeStreamIT {
     agent.members(SELF, FakeMember.named("other"));
     assertThat(web.next()).isEqualTo("join other");
     Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThat(fixture.problems())
-                    .extracting(Problem::code, Problem::text)
-                    .containsExactly(
-                        tuple(
-                            ProblemCode.EVENT_STREAM_DOWN,
-                            "user events and queries are not being received")));
+        .untilAsserted(() ->
+            assertThat(fixture.problems())
+                .extracting(Problem::code, Problem::text)
+                .containsExactly(
+                    tuple(
+                        ProblemCode.EVENT_STREAM_DOWN,
+                        "user events and queries are not being received")));
     agent.reset("stream");
     awaitLog(WARNING, "the event stream was interrupted");
     user(1, "note", "again");
@@ -415,10 +413,9 @@ class FakeStreamIT {
 
   @Test
   void takesEventsAfterAnInternalError() throws InterruptedException {
-    fixture.connection.onMemberEvent(
-        () -> {
-          throw new OutOfMemoryError("as if");
-        });
+    fixture.connection.onMemberEvent(() -> {
+      throw new OutOfMemoryError("as if");
+    });
     assertThat(agent.push(Records.member("member-join", SELF))).isEqualTo(1);
     awaitLog(System.Logger.Level.ERROR, "internal error; member-join");
     user(1, "note", "again");

@@ -137,9 +137,8 @@ class ForkedEventPropertyTest {
       StringBuilder tags = new StringBuilder();
       member
           .tags()
-          .forEach(
-              (key, value) ->
-                  tags.append(tags.length() == 0 ? "" : ",").append(key).append('=').append(value));
+          .forEach((key, value) ->
+              tags.append(tags.length() == 0 ? "" : ",").append(key).append('=').append(value));
       lines.append(clean(member.name())).append('\t').append(Addresses.text(member.addr()));
       lines.append('\t').append(clean(member.tags().getOrDefault("role", "")));
       lines.append('\t').append(clean(tags.toString())).append('\n');

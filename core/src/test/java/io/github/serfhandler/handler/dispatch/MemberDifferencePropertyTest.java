@@ -30,12 +30,11 @@ class MemberDifferencePropertyTest {
     return member
         .list()
         .ofMaxSize(12)
-        .map(
-            list -> {
-              Map<String, Member> byName = new LinkedHashMap<>();
-              list.forEach(m -> byName.put(m.name(), m));
-              return byName;
-            });
+        .map(list -> {
+          Map<String, Member> byName = new LinkedHashMap<>();
+          list.forEach(m -> byName.put(m.name(), m));
+          return byName;
+        });
   }
 
   /** Applies the events to the known members and returns the alive ones with their tags. */

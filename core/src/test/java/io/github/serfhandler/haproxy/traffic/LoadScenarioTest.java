@@ -41,9 +41,8 @@ class LoadScenarioTest {
       LoadScenario scenario = LoadScenario.of(seed);
       double without = scenario.run(balancer -> balancer.isSampled = false);
       double with =
-          scenario.run(
-              balancer ->
-                  balancer.onStep = (traffic, all) -> checkStep(traffic, all, balancer.now));
+          scenario.run(balancer ->
+              balancer.onStep = (traffic, all) -> checkStep(traffic, all, balancer.now));
       meanWithout += without / chosen.size();
       meanWith += with / chosen.size();
       if (with > without + 2) {
@@ -63,14 +62,13 @@ class LoadScenarioTest {
     for (int seed = 0; seed < Integer.getInteger("simulation.seeds", DEFAULT_SEEDS); seed++) {
       LoadScenario scenario = LoadScenario.of(seed).withSpareCapacity();
       if (!scenario.faults().isEmpty()) {
-        scenario.run(
-            balancer ->
-                balancer.onStep =
-                    (traffic, instances) -> {
-                      if (balancer.problems().contains(ProblemCode.SERVICE_OVERLOADED)) {
-                        undone.add(scenario.seed());
-                      }
-                    });
+        scenario.run(balancer ->
+            balancer.onStep =
+                (traffic, instances) -> {
+                  if (balancer.problems().contains(ProblemCode.SERVICE_OVERLOADED)) {
+                    undone.add(scenario.seed());
+                  }
+                });
       }
     }
     assertThat(undone).isEmpty();

@@ -32,8 +32,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
@@ -105,7 +105,7 @@ class ConsulApiTest {
 
   @TempDir private Path folder;
   private final HttpClient client = HttpClient.newHttpClient();
-  private ConfigStore store;
+  private LocalStore store;
   private MetadataWatcher metadata;
   private final CatalogMetadata registered = new CatalogMetadata(PublishedMetadata.NONE);
   private @Nullable Snapshot latest;
@@ -119,7 +119,7 @@ class ConsulApiTest {
   void start() throws IOException {
     RecordingLog log = new RecordingLog();
     store =
-        new ConfigStore(
+        new LocalStore(
             folder, new FileStore(Clock.systemUTC(), log::add), Clock.systemUTC(), 1, log::add);
     open(false, true);
   }
@@ -147,7 +147,7 @@ class ConsulApiTest {
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             Budgets.unlimited(),
             log);
-    ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
+    ConfigIndex index = new ConfigIndex(store.facade(), Clock.systemUTC());
     metadata = new MetadataWatcher(Scheduler.SYSTEM, index.share(), log);
     api = new ConsulApi(Scheduler.SYSTEM, joined, index, showsKeys, reasons, log);
     metadata.addListener(this::show);
@@ -272,12 +272,10 @@ class ConsulApiTest {
     offer(snapshot);
     int members = snapshot.catalog().members().size();
     await()
-        .until(
-            () -> {
-              HttpResponse<String> all = get("/v1/agent/members");
-              return all.statusCode() == 200
-                  && JsonValue.parse(all.body()).asArray().size() == members;
-            });
+        .until(() -> {
+          HttpResponse<String> all = get("/v1/agent/members");
+          return all.statusCode() == 200 && JsonValue.parse(all.body()).asArray().size() == members;
+        });
   }
 
   private HttpRequest request(String path) {
@@ -606,14 +604,13 @@ class ConsulApiTest {
     Catalog tags =
         Catalog.of(
             List.of("test1", "test2").stream()
-                .map(
-                    name ->
-                        member(
-                            name,
-                            "10.0.0." + name.charAt(4),
-                            ALIVE,
-                            "svc=shop/web:80",
-                            List.of(names).contains(name) ? "down=shop/web" : "down="))
+                .map(name ->
+                    member(
+                        name,
+                        "10.0.0." + name.charAt(4),
+                        ALIVE,
+                        "svc=shop/web:80",
+                        List.of(names).contains(name) ? "down=shop/web" : "down="))
                 .toList());
     // With a reason, no lookup wakes the query.
     Catalog catalog =
@@ -1114,7 +1111,7 @@ class ConsulApiTest {
     await().until(() -> get("/v1/kv/shop/limits?raw").body().contains("5"));
     Update next =
         Update.of(new Key("shop", "limits"), 2, JsonValue.parse("{\"rate\":6}").asObject());
-    store.stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
+    store.facade().stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
     api.configurationChanged();
     await().until(() -> get("/v1/kv/shop/limits?raw").body().contains("6"));
     long index = index(get("/v1/kv/shop/limits"));
@@ -1130,7 +1127,7 @@ class ConsulApiTest {
     show(snapshot(TEST1));
     Update next = Update.of(new Key("shop", "limits"), 2, JsonValue.parse("{}").asObject());
     store.readers().track(next.key());
-    store.stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
+    store.facade().stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
     api.configurationChanged();
     await().until(() -> get("/v1/kv/shop/?keys").body().contains("limits"));
     assertThat(store.readers().wasDelivered(next.key(), next.version())).isFalse();
@@ -1186,16 +1183,14 @@ class ConsulApiTest {
   private void assertReadsShopOnly() {
     await().until(() -> get("/v1/kv/shop/limits").statusCode() == 200);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(get("/v1/kv/?keys").body())
-                    .isEqualTo("[\"config/shop/limits\",\"shop/limits\"]"));
+        .untilAsserted(() ->
+            assertThat(get("/v1/kv/?keys").body())
+                .isEqualTo("[\"config/shop/limits\",\"shop/limits\"]"));
     for (String path : List.of("blog/limits", "config/blog/limits?raw", "blog/?recurse")) {
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(get("/v1/kv/" + path).body())
-                      .startsWith("without api.token, the API only shows"));
+          .untilAsserted(() ->
+              assertThat(get("/v1/kv/" + path).body())
+                  .startsWith("without api.token, the API only shows"));
     }
   }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that hanging host name lookups of one user do not block the lookups of other users. */
+/** Tests that hanging host name lookups block no other lookup. */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HostNamesTest {
   private static final Owner ALICE = new Owner(false, "alice");
@@ -82,14 +82,23 @@ class HostNamesTest {
   }
 
   @Test
-  void aNameMovesWhileTheRefreshOfAnotherUserHangs() {
+  void aNameMovesWhileTheRefreshOfAnotherHangs() {
     register("a", "slow", ALICE);
+    register("c", "slow", ROOT);
     CompletableFuture<Void> hanging = names.refresh();
     register("b", "db", ROOT);
 
     names.refresh().join();
 
     assertThat(services.service("b").orElseThrow().service()).hasToString("b:10.7.7.7:80");
+    assertThat(resolve("db", ALICE).join().isKnown()).isTrue();
+    assertThat(hanging).isNotDone();
+  }
+
+  @Test
+  void aSlowRegistrationDelaysNoOtherOfItsUser() {
+    CompletableFuture<HostNames.ResolvedAddress> hanging = resolve("slow", ALICE);
+
     assertThat(resolve("db", ALICE).join().isKnown()).isTrue();
     assertThat(hanging).isNotDone();
   }

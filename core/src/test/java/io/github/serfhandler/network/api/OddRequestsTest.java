@@ -15,8 +15,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
@@ -136,12 +136,12 @@ class OddRequestsTest {
   private final FakeAgent agent = FakeAgent.start();
   private final RecordingLog log = new RecordingLog();
   private final List<AutoCloseable> open = new ArrayList<>();
-  private ConfigStore store;
+  private LocalStore store;
 
   @BeforeEach
   void publish() throws InterruptedException {
     FileStore files = new FileStore(Clock.systemUTC(), log::add);
-    store = new ConfigStore(folder, files, Clock.systemUTC(), 1, log::add);
+    store = new LocalStore(folder, files, Clock.systemUTC(), 1, log::add);
     publish("service.web", "{\"tags\":[\"a\",\"b\",\"x y\"]}");
     publish("limits", "{\"rate\":5}");
   }
@@ -176,7 +176,7 @@ class OddRequestsTest {
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
             Budgets.unlimited(),
             log);
-    ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
+    ConfigIndex index = new ConfigIndex(store.facade(), Clock.systemUTC());
     ConsulApi api = new ConsulApi(Scheduler.SYSTEM, false, index, true, reasons, log);
     open.addAll(List.of(api, server, reasons));
     api.addTo(server);

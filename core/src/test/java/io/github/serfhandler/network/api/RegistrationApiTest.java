@@ -428,13 +428,9 @@ class RegistrationApiTest {
     put("service/register", "{'Name':'web','Port':81}");
     assertThat(get("service/web?hash=" + hash).required("Port").asLong()).isEqualTo(81);
     CompletableFuture<JsonValue> next =
-        CompletableFuture.supplyAsync(
-            () ->
-                assertDoesNotThrow(
-                    () ->
-                        get(
-                            "service/web?hash="
-                                + get("service/web").required("ContentHash").asText())));
+        CompletableFuture.supplyAsync(() ->
+            assertDoesNotThrow(() ->
+                get("service/web?hash=" + get("service/web").required("ContentHash").asText())));
     await().until(() -> server.waiting() == 1);
     put("service/register", "{'Name':'web','Port':82}");
     assertThat(next.join().required("Port").asLong()).isEqualTo(82);
@@ -514,7 +510,8 @@ class RegistrationApiTest {
         {"ID":"a","Service":"web","Tags":["b","a"],"Meta":{"x":"1"},"Port":80,
          "Address":"localhost","Weights":{"Passing":10,"Warning":2},"EnableTagOverride":true,
          "TaggedAddresses":{"wan":{"Address":"198.18.0.1","Port":8080}},
-         "Locality":{"Region":"eu","Zone":"a"}}""";
+         "Locality":{"Region":"eu","Zone":"a"}}\
+        """;
     put("service/register", sent.replace("Service", "Name"));
     put(
         "check/register",

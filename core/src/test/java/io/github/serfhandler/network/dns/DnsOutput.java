@@ -20,10 +20,9 @@ public final class DnsOutput {
         ? List.of()
         : found.stream()
             .filter(one -> one.type == Type.A)
-            .map(
-                one ->
-                    Address.toDottedQuad(
-                        Arrays.copyOfRange(one.bytes, one.bytes.length - 4, one.bytes.length)))
+            .map(one ->
+                Address.toDottedQuad(
+                    Arrays.copyOfRange(one.bytes, one.bytes.length - 4, one.bytes.length)))
             .toList();
   }
 }

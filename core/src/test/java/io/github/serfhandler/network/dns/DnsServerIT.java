@@ -74,6 +74,19 @@ class DnsServerIT {
     assertThat(log.visibleLines()).isEmpty();
   }
 
+  @Test
+  void respondsToAQueryThatItHasTakenWhenItIsClosed() throws Exception {
+    Thread closer = new Thread(server::close);
+    server.onServiceRequested(service -> {
+      closer.start();
+      await().until(() -> closer.getState() != Thread.State.RUNNABLE);
+    });
+    show(DnsResponseTest.snapshot(instance("a")));
+
+    assertThat(dig("+short", "+tries=1", "web.service.shop.serf")).isEqualTo("127.0.0.1\n");
+    closer.join();
+  }
+
   private void show(Snapshot snapshot) {
     server.updateSnapshot(snapshot);
   }
@@ -223,11 +236,10 @@ class DnsServerIT {
     Set<String> reached = new HashSet<>();
     try (HaproxyProcess haproxy = HaproxyProcess.start(config, folder)) {
       await()
-          .untilAsserted(
-              () -> {
-                reached.add(get(port));
-                assertThat(reached).as(haproxy.log()).containsAll(names);
-              });
+          .untilAsserted(() -> {
+            reached.add(get(port));
+            assertThat(reached).as(haproxy.log()).containsAll(names);
+          });
     }
   }
 

@@ -162,12 +162,11 @@ class MetricsTest {
             "serf_handler_agent_up 0.0",
             "serf_handler_agent_losses_total 1.0",
             "serf_handler_members{status=\"alive\"} 1.0")
-        .anySatisfy(
-            line -> {
-              assertThat(line).startsWith("serf_handler_snapshot_timestamp_seconds ");
-              assertThat(Double.parseDouble(line.substring(line.indexOf(' '))))
-                  .isEqualTo(time / 1000.0);
-            });
+        .anySatisfy(line -> {
+          assertThat(line).startsWith("serf_handler_snapshot_timestamp_seconds ");
+          assertThat(Double.parseDouble(line.substring(line.indexOf(' '))))
+              .isEqualTo(time / 1000.0);
+        });
   }
 
   @Test

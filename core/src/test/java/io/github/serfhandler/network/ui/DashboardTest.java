@@ -18,8 +18,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Update;
@@ -88,7 +88,7 @@ class DashboardTest {
 
   private final HttpClient client = HttpClient.newHttpClient();
   @TempDir private Path folder;
-  private ConfigStore store;
+  private LocalStore store;
   private ConsulApi api;
   private Dashboard dashboard;
   private ClusterMonitor cluster;
@@ -117,7 +117,7 @@ class DashboardTest {
                 Optional.empty()),
             new RecordingLog());
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
-    store = new ConfigStore(folder, files, Clock.systemUTC(), 5, notice -> {});
+    store = new LocalStore(folder, files, Clock.systemUTC(), 5, notice -> {});
     Supplier<SerfClient> clients =
         () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
     cluster =
@@ -127,7 +127,7 @@ class DashboardTest {
         new ConsulApi(
             Scheduler.SYSTEM,
             false,
-            new ConfigIndex(store, Clock.systemUTC()),
+            new ConfigIndex(store.facade(), Clock.systemUTC()),
             true,
             cluster.reasons(),
             new RecordingLog());

@@ -42,6 +42,7 @@ class CheckRunnerIT {
 
   private CheckRunner runner = new CheckRunner();
   private @Nullable InetSocketAddress announced;
+  private Map<String, InetAddress> hosts = Map.of();
   private Owner owner = Owner.OPERATOR;
   private Duration interval = Duration.ofHours(1);
 
@@ -72,6 +73,7 @@ class CheckRunnerIT {
         spec,
         owner,
         announced,
+        hosts,
         found -> {
           assertThat(result.complete(found)).isTrue();
           runner.wakeup();
@@ -417,6 +419,18 @@ class CheckRunnerIT {
       assertThat(run(CheckKind.TCP, healthy.endpoint()).status()).isEqualTo(HealthStatus.PASSING);
       assertThat(run(CheckKind.RUN, "/bin/true").status()).isEqualTo(HealthStatus.PASSING);
       assertThat(waiting).noneMatch(CompletableFuture::isDone);
+    }
+  }
+
+  @Test
+  void checksOnlyTheAnnouncedAddressOfTheServicesHostName() throws Exception {
+    InetAddress dead = InetAddress.getByName("127.0.0.2");
+    runner = new CheckRunner(host -> List.of(dead, InetAddress.getLoopbackAddress()), CONNECTIONS);
+    hosts = Map.of("db.test", dead);
+    try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
+      String port = server.endpoint().substring(server.endpoint().indexOf(':'));
+      assertThat(run(CheckKind.TCP, "DB.test" + port).status()).isEqualTo(HealthStatus.CRITICAL);
+      assertThat(run(CheckKind.TCP, "other.test" + port).status()).isEqualTo(HealthStatus.PASSING);
     }
   }
 

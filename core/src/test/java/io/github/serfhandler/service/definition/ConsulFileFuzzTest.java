@@ -54,10 +54,8 @@ class ConsulFileFuzzTest {
     StringBuilder text = new StringBuilder("a = \"");
     value
         .codePoints()
-        .forEach(
-            c ->
-                text.append(
-                    Character.isLetter(c) ? Character.toString(c) : "\\U%08x".formatted(c)));
+        .forEach(c ->
+            text.append(Character.isLetter(c) ? Character.toString(c) : "\\U%08x".formatted(c)));
     assertThat(ConsulFile.parse("a.hcl", (text + "\"").getBytes(UTF_8)).required("a").asText())
         .isEqualTo(value);
   }

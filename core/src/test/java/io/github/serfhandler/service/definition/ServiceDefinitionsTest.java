@@ -138,7 +138,8 @@ class ServiceDefinitionsTest {
   void jsonKeepsItsReleasedNumberingOfChecks(String name, int firstTtl) {
     String text =
         """
-        {"service": {"name": "a", "check": {"ttl": "1s"}, "checks": [{"ttl": "2s"}]}}""";
+        {"service": {"name": "a", "check": {"ttl": "1s"}, "checks": [{"ttl": "2s"}]}}\
+        """;
     CheckSpec first = read(name, text).services().get(0).checks().get(0);
     assertThat(first.id()).isEqualTo("service:a:1");
     assertThat(first.interval()).hasSeconds(firstTtl);

@@ -69,9 +69,8 @@ class CheckProfilesTest {
       services
           .checkLoop()
           .start()
-          .forEach(
-              check ->
-                  services.checkLoop().finish(check, CheckResult.of(HealthStatus.PASSING, "")));
+          .forEach(check ->
+              services.checkLoop().finish(check, CheckResult.of(HealthStatus.PASSING, "")));
       ServiceTags unused = services.next(new ServiceTags(Map.of("products", "shop")));
       ServiceRegistration dns = told.all().get(0);
       assertThat(dns.metadata().checks()).isEqualTo(new CheckProfile(true, 6, false));

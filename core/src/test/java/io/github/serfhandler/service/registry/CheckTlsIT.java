@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -96,7 +97,7 @@ class CheckTlsIT {
     LocalService restored = RegistrationFile.read(JsonValue.parse(saved).asObject()).service();
     CompletableFuture<CheckResult> result = new CompletableFuture<>();
     try (CheckRunner runner = new CheckRunner()) {
-      runner.start(restored.checks().get(0), Owner.ANYBODY, null, result::complete);
+      runner.start(restored.checks().get(0), Owner.ANYBODY, null, Map.of(), result::complete);
       while (!result.isDone()) {
         runner.work(WorkerThread.NEVER);
       }

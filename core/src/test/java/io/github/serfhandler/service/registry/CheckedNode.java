@@ -89,11 +89,10 @@ final class CheckedNode {
   /** Sets the responses, which repeat: P passes, F fails, H hangs for 2 s, and R is a refusal. */
   void respond(String responses) {
     position = 0;
-    respond(
-        () -> {
-          char kind = responses.charAt(position++ % responses.length());
-          return new Response(kind, kind == 'H' ? 2000 : 0);
-        });
+    respond(() -> {
+      char kind = responses.charAt(position++ % responses.length());
+      return new Response(kind, kind == 'H' ? 2000 : 0);
+    });
   }
 
   void respond(Supplier<Response> responses) {

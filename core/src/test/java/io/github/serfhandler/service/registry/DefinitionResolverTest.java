@@ -6,6 +6,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
+import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
@@ -19,10 +20,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DefinitionResolverTest {
   private final ManualClock clock = ManualClock.create();
@@ -30,6 +37,7 @@ class DefinitionResolverTest {
   private final Registries registries = new Registries();
   @TempDir private Path folder;
   private LocalServices services;
+  private Set<String> closed = Set.of();
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
 
   @BeforeEach
@@ -57,7 +65,9 @@ class DefinitionResolverTest {
                 throw new UnknownHostException(host);
               }
               return Stream.of(addresses).map(Addresses::parse).toArray(InetAddress[]::new);
-            });
+            },
+            endpoint -> !closed.contains(Addresses.text(endpoint)),
+            Runnable::run);
     assertThat(resolver.refresh(Addresses.parse("192.0.2.1"))).isLessThan(WorkerThread.NEVER);
     return resolver;
   }
@@ -92,6 +102,74 @@ class DefinitionResolverTest {
     assertThat(announced()).containsExactly("node");
   }
 
+  @ParameterizedTest
+  @CsvSource({"192.0.2.7, 192.0.2.7, 192.0.2.8", "192.0.2.1, node, node"})
+  void leavesAnAddressThatAcceptsNoConnections(String first, String before, String afterRepair) {
+    resolveTo(first, "192.0.2.8");
+    assertThat(announced()).containsExactly(before);
+    closed = Set.of(first + ":5432");
+    resolveTo(first, "192.0.2.8");
+    assertThat(announced()).containsExactly("192.0.2.8");
+    closed = Set.of();
+    resolveTo(first, "192.0.2.8");
+    assertThat(announced()).containsExactly(afterRepair);
+  }
+
+  @Test
+  void staysIfNoAddressAcceptsConnections() {
+    resolveTo("192.0.2.8");
+    closed = Set.of("192.0.2.7:5432", "192.0.2.8:5432");
+    resolveTo("192.0.2.7", "192.0.2.8");
+    assertThat(announced()).containsExactly("192.0.2.8");
+  }
+
+  @Test
+  void aCheckOfTheHostNameGetsTheAnnouncedAddress() {
+    String text =
+        "service { name = \"db\", address = \"DB.test\", check { tcp = \"db.test:1\", interval = \"1s\" } }";
+    services.configure(new ServiceDefinitions(List.of(), Map.of("db.hcl", text)).services());
+    resolveTo("192.0.2.7", "192.0.2.8");
+    CheckTracker check = services.checked().get(0).checks.all().iterator().next();
+    assertThat(services.checkLoop().resolvedHosts(check))
+        .isEqualTo(Map.of("db.test", Addresses.parse("192.0.2.7")));
+  }
+
+  @Test
+  @Timeout(600)
+  void aSlowNameDelaysNoOtherAndIsLookedUpOnce() throws InterruptedException {
+    String text = "service { name = \"%1$s\", port = 80, address = \"%1$s.test\" }";
+    services.configure(
+        new ServiceDefinitions(
+                List.of(), Map.of("a.hcl", text.formatted("a"), "b.hcl", text.formatted("b")))
+            .services());
+    CompletableFuture<InetAddress[]> slow = new CompletableFuture<>();
+    Semaphore finished = new Semaphore(0);
+    DefinitionResolver resolver =
+        new DefinitionResolver(
+            services,
+            host ->
+                host.equals("a.test")
+                    ? slow.join()
+                    : new InetAddress[] {Addresses.parse("192.0.2.8")},
+            endpoint -> true,
+            task ->
+                new Thread(
+                        () -> {
+                          task.run();
+                          finished.release();
+                        })
+                    .start());
+
+    assertThat(resolver.refresh(null)).isPositive();
+    assertThat(resolver.refresh(null)).isPositive();
+    finished.acquire(3);
+    assertThat(announced()).containsExactly("192.0.2.8");
+
+    slow.complete(new InetAddress[] {Addresses.parse("192.0.2.7")});
+    finished.acquire();
+    assertThat(announced()).containsExactlyInAnyOrder("192.0.2.7", "192.0.2.8");
+  }
+
   @Test
   void keepsTheLastAddressOfTheSameNameThroughAReloadAndARestart() throws IOException {
     resolveTo("192.0.2.7");
@@ -100,7 +178,7 @@ class DefinitionResolverTest {
     Path state = Files.createDirectories(folder.resolve(StateFile.FOLDER));
     Files.writeString(state.resolve(ServiceMonitor.STATUS_FILE), services.lastStatus());
     start();
-    assertThat(resolveTo().stale.get()).containsExactly("db.test");
+    assertThat(resolveTo().stale()).containsExactly("db.test");
     assertThat(announced()).containsExactly("192.0.2.7");
     define("other.test");
     assertThat(announced()).isEmpty();

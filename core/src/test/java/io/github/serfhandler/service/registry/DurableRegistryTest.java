@@ -174,14 +174,9 @@ class DurableRegistryTest {
   private static String describe(LocalServices registry) {
     return registry.services().stream()
         .map(ServiceState::service)
-        .map(
-            one ->
-                one.port()
-                    + registry
-                        .drainer()
-                        .maintenance(one)
-                        .map(check -> " " + check.notes())
-                        .orElse(""))
+        .map(one ->
+            one.port()
+                + registry.drainer().maintenance(one).map(check -> " " + check.notes()).orElse(""))
         .collect(Collectors.joining(", "));
   }
 
@@ -225,12 +220,10 @@ class DurableRegistryTest {
 
   @Test
   void acknowledgesARepeatedReportOnlyWhenItIsSaved() {
-    save(
-        () ->
-            services
-                .registrar()
-                .register(
-                    Services.web(80, Services.ttl("ttl", LONG, Duration.ZERO)), Owner.TRUSTED));
+    save(() ->
+        services
+            .registrar()
+            .register(Services.web(80, Services.ttl("ttl", LONG, Duration.ZERO)), Owner.TRUSTED));
     Runnable report =
         () -> services.registrar().report("ttl", HealthStatus.WARNING, "", Owner.TRUSTED);
     CompletableFuture<String> first = stall(report);

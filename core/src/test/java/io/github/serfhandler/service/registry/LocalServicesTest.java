@@ -267,11 +267,9 @@ class LocalServicesTest {
         IntStream.range(0, 16)
             .mapToObj(i -> Services.check("c" + i, CheckKind.HTTP, "http://a/" + "x".repeat(2000)))
             .toArray(CheckSpec[]::new);
-    assertThatThrownBy(
-            () ->
-                IntStream.range(1, 256)
-                    .forEach(
-                        port -> services.registrar().register(web(port, long1), Owner.TRUSTED)))
+    assertThatThrownBy(() ->
+            IntStream.range(1, 256)
+                .forEach(port -> services.registrar().register(web(port, long1), Owner.TRUSTED)))
         .hasMessageContaining("would have more than 4194304 characters");
     assertThat(services.services()).hasSizeBetween(100, 130);
     services.registrar().register(web(1, long1), Owner.TRUSTED);
@@ -279,10 +277,9 @@ class LocalServicesTest {
     services.registrar().register(web(2000, long1), Owner.TRUSTED);
 
     LocalServices shared = create();
-    assertThatThrownBy(
-            () ->
-                IntStream.range(1, 256)
-                    .forEach(port -> shared.registrar().register(web(port, long1), Owner.ANYBODY)))
+    assertThatThrownBy(() ->
+            IntStream.range(1, 256)
+                .forEach(port -> shared.registrar().register(web(port, long1), Owner.ANYBODY)))
         .hasMessageContaining("would have more than 4194304 characters");
     int size = shared.services().size();
     shared.registrar().register(web(2000, long1), Owner.TRUSTED);
@@ -575,7 +572,8 @@ class LocalServicesTest {
             """
             {"Name": "web", "Port": 80, "Address": "web.lan", "TaggedAddresses": {
              "a": {"Address": "web.lan", "Port": 1}, "b": {"Address": "10.0.0.1", "Port": 2},
-             "c": {"Address": "10.6.6.6", "Port": 3}, "d": {"Address": "other.lan", "Port": 4}}}""");
+             "c": {"Address": "10.6.6.6", "Port": 3}, "d": {"Address": "other.lan", "Port": 4}}}\
+            """);
     assertThat(service.metadata().taggedAddresses()).hasSize(4);
     assertThat(service.withOwnAddresses(Addresses.parse("10.0.0.1")).metadata().taggedAddresses())
         .containsOnlyKeys("a", "b");
@@ -591,7 +589,8 @@ class LocalServicesTest {
     String check =
         """
         {"ID": "%s", "Name": "web", "Port": 80%s, "Tags": ["%s"], "EnableTagOverride": true,
-         "Check": {"Interval": "500ms", %s}}""";
+         "Check": {"Interval": "500ms", %s}}\
+        """;
     node.registrar()
         .register(
             body(check.formatted("a", 1, "v1", "\"GRPC\": \"db:1/x\", \"GRPCUseTLS\": true")),
@@ -612,13 +611,12 @@ class LocalServicesTest {
     Path file = folder.resolve(".serf-handler/registrations.json");
     JsonValue saved = JsonValue.parse(Files.readString(file));
     assertThat(saved.asArray().elements())
-        .allSatisfy(
-            one -> {
-              JsonObject check1 = one.required("Checks").asArray().elements().get(0).asObject();
-              assertThat(check1.members()).containsKey("TCP").doesNotContainKeys("Header", "GRPC");
-              assertThat(check1.required("Interval").asLong()).isEqualTo(1_000_000_000L);
-              assertThat(one.required("Tags").compact()).isIn("[]", "[\"v1\"]");
-            });
+        .allSatisfy(one -> {
+          JsonObject check1 = one.required("Checks").asArray().elements().get(0).asObject();
+          assertThat(check1.members()).containsKey("TCP").doesNotContainKeys("Header", "GRPC");
+          assertThat(check1.required("Interval").asLong()).isEqualTo(1_000_000_000L);
+          assertThat(one.required("Tags").compact()).isIn("[]", "[\"v1\"]");
+        });
   }
 
   /**
@@ -631,7 +629,8 @@ class LocalServicesTest {
         body(
             """
             {"Name": "a", "Checks": [{"Interval": "1s", "TCP": "a:1"},
-                                     {"Interval": "1s", "UDP": "a:1"}]}""");
+                                     {"Interval": "1s", "UDP": "a:1"}]}\
+            """);
     open(folder).registrar().register(service, Owner.TRUSTED);
     assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
     Path file = folder.resolve(".serf-handler/registrations.json");
@@ -1003,7 +1002,8 @@ class LocalServicesTest {
         .register(
             body(
                 """
-            {"Name": "proxy", "Port": 81, "Check": {"AliasService": "web"}}"""),
+                {"Name": "proxy", "Port": 81, "Check": {"AliasService": "web"}}\
+                """),
             Owner.TRUSTED);
     assertThat(aliasOf(node)).isEqualTo("CRITICAL this node has no service with the ID web");
     node.registrar()
@@ -1671,6 +1671,44 @@ class LocalServicesTest {
     assertThat(only().drained()).isTrue();
   }
 
+  @Test
+  void deregistrationEndsTheDrainBeforeTheProductsAreKnown(@TempDir Path folder) {
+    LocalService web = service("api", "", 8080, false);
+    LocalServices before = open(folder);
+    before.adopt(EMPTY);
+    before.registrar().register(web, Owner.TRUSTED);
+    before.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
+
+    LocalServices restarted = open(folder);
+    assertThat(restarted.registrar().deregister("api")).isTrue();
+    restarted.adopt(EMPTY);
+    restarted.registrar().register(web, Owner.TRUSTED);
+    assertThat(restarted.services()).extracting(ServiceState::drained).containsExactly(false);
+  }
+
+  @Test
+  void aDrainAppliesBeforeTheSerfAgentHasResponded(@TempDir Path folder) {
+    LocalServices before = open(folder);
+    before.adopt(EMPTY);
+    before.registrar().register(service("api", "", 8080, false), Owner.TRUSTED);
+    before.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
+    before.save();
+
+    assertThat(open(folder).services()).extracting(ServiceState::drained).containsExactly(true);
+  }
+
+  @Test
+  void savedProductsDoNotDecideTheProductOfANewService(@TempDir Path folder) {
+    LocalServices before = open(folder);
+    before.adopt(EMPTY);
+    before.save();
+
+    LocalServices restarted = open(folder);
+    restarted.registrar().register(service("api", "", 8080, false), Owner.TRUSTED);
+    restarted.adopt(new ServiceTags(Map.of("products", "blog:shop")));
+    assertThat(restarted.services().get(0).service().product()).isEqualTo("blog");
+  }
+
   /** The command exits afterwards, so the daemon would never learn of the drain. */
   @Test
   void aDrainThatCannotBeWrittenFails(@TempDir Path folder) throws IOException {
@@ -1692,14 +1730,12 @@ class LocalServicesTest {
     for (String name : List.of("web", "api")) {
       LocalServices command = open(folder);
       commands.add(
-          CompletableFuture.runAsync(
-              () ->
-                  IntStream.range(0, 50)
-                      .forEach(
-                          i -> {
-                            command.drainer().drain("shop/" + name + i, "", Owner.OPERATOR);
-                            command.save();
-                          })));
+          CompletableFuture.runAsync(() ->
+              IntStream.range(0, 50)
+                  .forEach(i -> {
+                    command.drainer().drain("shop/" + name + i, "", Owner.OPERATOR);
+                    command.save();
+                  })));
     }
     commands.forEach(CompletableFuture::join);
     assertThat(new DrainFile(new FileStore(clock, notice -> {}), folder).changed())

@@ -10,10 +10,10 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.config.ClusterIdentity;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -83,7 +83,7 @@ class MetadataPublisherTest {
    */
   private final class TestNode implements Broadcaster {
     final String name;
-    final Replica replica;
+    final LocalReplica replica;
     final LocalServices services = new LocalServices(new Scheduler(CLOCK, () -> now));
     final MetadataPublisher publisher;
 
@@ -91,8 +91,8 @@ class MetadataPublisherTest {
       this.name = name;
       FileStore store = new FileStore(CLOCK, log::add);
       replica =
-          new Replica(
-              new ConfigStore(folder.resolve(name), store, CLOCK, 1, log::add),
+          new LocalReplica(
+              new LocalStore(folder.resolve(name), store, CLOCK, 1, log::add),
               Trust.EVERYONE,
               UpdateValidator.ACCEPT_ALL);
       for (Update update : sent) {
@@ -193,14 +193,13 @@ class MetadataPublisherTest {
           replica
               .newest(configKey)
               .flatMap(Update::content)
-              .ifPresent(
-                  content -> {
-                    if (NodeMetadata.isKey(key)) {
-                      own.put(configKey, NodeMetadata.of(configKey, content).orElseThrow());
-                    } else {
-                      shared.put(configKey, SharedMetadata.of(content));
-                    }
-                  });
+              .ifPresent(content -> {
+                if (NodeMetadata.isKey(key)) {
+                  own.put(configKey, NodeMetadata.of(configKey, content).orElseThrow());
+                } else {
+                  shared.put(configKey, SharedMetadata.of(content));
+                }
+              });
         }
       }
       return new PublishedMetadata(shared, own);

@@ -144,11 +144,10 @@ class OddRegistrationTest {
         .list()
         .uniqueElements(Map.Entry::getKey)
         .ofMaxSize(3)
-        .map(
-            all ->
-                all.stream()
-                    .map(one -> ",\"" + one.getKey() + "\":" + one.getValue())
-                    .collect(Collectors.joining()));
+        .map(all ->
+            all.stream()
+                .map(one -> ",\"" + one.getKey() + "\":" + one.getValue())
+                .collect(Collectors.joining()));
   }
 
   private static List<String> quoted(List<String> texts) {

@@ -34,11 +34,10 @@ class OverloadedChecksTest {
       for (int i = random.nextInt(10 * interval); i > 0; i--) {
         node.tick();
       }
-      node.respond(
-          () ->
-              !accept()
-                  ? new Response('F', 0)
-                  : queue > 20 ? new Response('H', 2000) : new Response('P', 100L * queue));
+      node.respond(() ->
+          !accept()
+              ? new Response('F', 0)
+              : queue > 20 ? new Response('H', 2000) : new Response('P', 100L * queue));
     }
 
     boolean accept() {

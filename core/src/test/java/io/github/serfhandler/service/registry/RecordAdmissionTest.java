@@ -150,10 +150,9 @@ class RecordAdmissionTest {
     assertThatThrownBy(() -> services.registrar().register(web(2, ""), Owner.TRUSTED))
         .hasMessageContaining("only up to 1000");
     services.configure(configured(127, LONG));
-    assertThatThrownBy(
-            () ->
-                IntStream.range(2, 9)
-                    .forEach(i -> services.registrar().register(web(i, LONG), Owner.TRUSTED)))
+    assertThatThrownBy(() ->
+            IntStream.range(2, 9)
+                .forEach(i -> services.registrar().register(web(i, LONG), Owner.TRUSTED)))
         .hasMessageContaining(TOO_LARGE);
     assertThat(services.service("web-1")).isPresent();
   }

@@ -194,11 +194,10 @@ class ServiceMonitorIT {
         .containsExactly(HealthStatus.PASSING, HealthStatus.CRITICAL);
     server.answer(RawServer.status("202 Accepted"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(services.checks())
-                    .extracting(CheckState::output)
-                    .containsExactly("202 Accepted", "Connection refused"));
+        .untilAsserted(() ->
+            assertThat(services.checks())
+                .extracting(CheckState::output)
+                .containsExactly("202 Accepted", "Connection refused"));
     assertThat(tags()).isEqualTo(before);
     assertThat(agent.requests("tags")).hasSize(changes);
   }
@@ -305,18 +304,16 @@ class ServiceMonitorIT {
     CountDownLatch never = new CountDownLatch(1);
     RawServer hanging = serve(out -> never.await());
     RawServer dripping =
-        serve(
-            out -> {
-              out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(ISO_8859_1));
-              drip(out, never);
-            });
+        serve(out -> {
+          out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(ISO_8859_1));
+          drip(out, never);
+        });
     RawServer endless =
-        serve(
-            out -> {
-              while (true) {
-                out.write(new byte[65_536]);
-              }
-            });
+        serve(out -> {
+          while (true) {
+            out.write(new byte[65_536]);
+          }
+        });
     RawServer healthy = serve(RawServer.status("200 OK"));
     services.configure(
         List.of(
@@ -353,11 +350,10 @@ class ServiceMonitorIT {
     CountDownLatch never = new CountDownLatch(1);
     CountDownLatch hangs = new CountDownLatch(1);
     RawServer server =
-        serve(
-            out -> {
-              hangs.countDown();
-              never.await();
-            });
+        serve(out -> {
+          hangs.countDown();
+          never.await();
+        });
     Path program = folder.resolve("check");
     Path begun = folder.resolve("begun");
     Files.writeString(

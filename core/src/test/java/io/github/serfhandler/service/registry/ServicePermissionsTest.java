@@ -179,9 +179,8 @@ class ServicePermissionsTest {
           .forEach(one -> all.add(one + (one.down() ? " is down" : " is in use")));
       told.all().stream()
           .filter(one -> one.toString().equals(endpoint))
-          .forEach(
-              one ->
-                  all.add("%s %s %s %s".formatted(one, one.down(), one.reason(), one.metadata())));
+          .forEach(one ->
+              all.add("%s %s %s %s".formatted(one, one.down(), one.reason(), one.metadata())));
     }
     return all;
   }

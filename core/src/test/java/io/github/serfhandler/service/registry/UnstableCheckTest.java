@@ -86,8 +86,8 @@ class UnstableCheckTest {
     tasks.add(
         "problems",
         Duration.ZERO,
+        services.changes,
         () -> {
-          services.changes.track();
           runs.add(services.warnings().unstableChecks());
         });
 

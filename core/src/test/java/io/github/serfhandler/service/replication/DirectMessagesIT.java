@@ -154,11 +154,10 @@ class DirectMessagesIT {
     Payload payload = random(50);
     to.payloads.clear();
     await()
-        .untilAsserted(
-            () -> {
-              from.messages.send(from.client.members(), payload.bytes());
-              assertThat(to.payloads).contains(payload);
-            });
+        .untilAsserted(() -> {
+          from.messages.send(from.client.members(), payload.bytes());
+          assertThat(to.payloads).contains(payload);
+        });
   }
 
   private static void changeKeys(SerfNode agent, String change) {
@@ -179,13 +178,12 @@ class DirectMessagesIT {
         Node b = new Node(agents.get(1))) {
       awaitWay(a, b);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(a.messages.problems())
-                      .filteredOn(one -> one.code() == ProblemCode.EVENTS_BLOCKED)
-                      .singleElement()
-                      .asString()
-                      .contains("event_handlers"));
+          .untilAsserted(() ->
+              assertThat(a.messages.problems())
+                  .filteredOn(one -> one.code() == ProblemCode.EVENTS_BLOCKED)
+                  .singleElement()
+                  .asString()
+                  .contains("event_handlers"));
       a.clock.addAndGet(Duration.ofHours(1).toNanos());
       assertThat(a.messages.hasFailed()).isFalse();
       assertThat(a.messages.isAvailable()).isTrue();
@@ -222,11 +220,10 @@ class DirectMessagesIT {
       // Node b has been idle since before the rotation, and now only relays events.
       UserEvent event = new UserEvent(9, "secret", Payload.ofText("x"), /* coalesce= */ false);
       await()
-          .untilAsserted(
-              () -> {
-                b.messages.forward(b.client.members(), event);
-                assertThat(a.userEvents).contains("secret x");
-              });
+          .untilAsserted(() -> {
+            b.messages.forward(b.client.members(), event);
+            assertThat(a.userEvents).contains("secret x");
+          });
       assertThat(agents.get(0).log()).doesNotContain("Decrypt packet failed");
       assertThat(String.join("\n", a.log.lines())).doesNotContain(KEY).doesNotContain(NEW_KEY);
     }
@@ -241,13 +238,10 @@ class DirectMessagesIT {
       return Stream.of(arguments("", false, "wan"), arguments(KEY, false, "lan"));
     }
     return Stream.of("", KEY)
-        .flatMap(
-            key ->
-                Stream.of("local", "lan", "wan")
-                    .flatMap(
-                        profile ->
-                            Stream.of(
-                                arguments(key, true, profile), arguments(key, false, profile))));
+        .flatMap(key ->
+            Stream.of("local", "lan", "wan")
+                .flatMap(profile ->
+                    Stream.of(arguments(key, true, profile), arguments(key, false, profile))));
   }
 
   @ParameterizedTest

@@ -95,12 +95,11 @@ class DirectMessagesTest {
     agent.serfStat("query_time", "1000");
     AtomicInteger number = new AtomicInteger();
     await("a message twice")
-        .until(
-            () -> {
-              byte sent = (byte) number.incrementAndGet();
-              messages.sendFirst(members, new byte[] {sent});
-              return next()[0] == (byte) (sent - 1);
-            });
+        .until(() -> {
+          byte sent = (byte) number.incrementAndGet();
+          messages.sendFirst(members, new byte[] {sent});
+          return next()[0] == (byte) (sent - 1);
+        });
   }
 
   @Test
@@ -120,11 +119,10 @@ class DirectMessagesTest {
           x.proceed();
         });
     await("the cached time to expire")
-        .until(
-            () -> {
-              messages.sendFirst(members, new byte[] {1});
-              return next()[0] == 1 && asked.getCount() == 0;
-            });
+        .until(() -> {
+          messages.sendFirst(members, new byte[] {1});
+          return next()[0] == 1 && asked.getCount() == 0;
+        });
     messages.send(members, new byte[] {2});
     messages.sendFirst(members, new byte[] {3});
     assertThat(next()).containsExactly(3);

@@ -97,18 +97,16 @@ class EncryptedDirectMessagesTest {
     file = new CompletableFuture<>();
     fileEvents.fire();
     await("a read that hangs")
-        .until(
-            () -> {
-              messages.sendFirst(members, new byte[] {1});
-              return next()[0] == 1 && file.getNumberOfDependents() > 0;
-            });
+        .until(() -> {
+          messages.sendFirst(members, new byte[] {1});
+          return next()[0] == 1 && file.getNumberOfDependents() > 0;
+        });
     port.pings.drainPermits();
     await("the key to be confirmed by a ping instead")
-        .until(
-            () -> {
-              messages.sendFirst(members, new byte[] {2});
-              return next()[0] == 2 && port.pings.tryAcquire();
-            });
+        .until(() -> {
+          messages.sendFirst(members, new byte[] {2});
+          return next()[0] == 2 && port.pings.tryAcquire();
+        });
     messages.forward(members, event(3));
     assertThat(next()).containsExactly(3);
     assertThat(readers).containsExactly("direct-messages-keyring");

@@ -29,16 +29,14 @@ class FrozenDrainTimeoutTest {
     assertThat(
             release.all("single/" + DirectMessages.NAME, "direct").stream()
                 .filter(frozen -> !frozen.text().startsWith("node_test "))
-                .flatMap(
-                    frozen ->
-                        RecordMessage.read(RecordMessage.text(frozen.bytes()))
-                            .member("record")
-                            .stream())
+                .flatMap(frozen ->
+                    RecordMessage.read(RecordMessage.text(frozen.bytes()))
+                        .member("record")
+                        .stream())
                 .flatMap(record -> NodeRecord.parse(record.asObject()).services().values().stream())
-                .flatMap(
-                    text ->
-                        DrainTimeout.of(RecordedService.parse(text).metadata().labels().meta())
-                            .stream()))
+                .flatMap(text ->
+                    DrainTimeout.of(RecordedService.parse(text).metadata().labels().meta())
+                        .stream()))
         .containsOnly(Duration.ofSeconds(90));
   }
 

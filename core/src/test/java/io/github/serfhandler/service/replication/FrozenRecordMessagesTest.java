@@ -79,9 +79,8 @@ class FrozenRecordMessagesTest {
   private List<JsonObject> received(String node, String field) {
     return receivedBy("m1")
         .filter(json -> json.member(field).isPresent())
-        .filter(
-            json ->
-                json.member("node").or(() -> json.member("by")).orElseThrow().asText().equals(node))
+        .filter(json ->
+            json.member("node").or(() -> json.member("by")).orElseThrow().asText().equals(node))
         .toList();
   }
 
@@ -191,14 +190,12 @@ class FrozenRecordMessagesTest {
             RecordedService.State.DRAINED);
     assertThat(services)
         .filteredOn(service -> service.state() == RecordedService.State.WARNS)
-        .allSatisfy(
-            service -> {
-              assertThat(service.reason()).isEqualTo("slow responses");
-              assertThat(service.metadata().labels())
-                  .isEqualTo(new ServiceMetadata(List.of("v2"), Map.of("team", "y")));
-              assertThat(service.metadata().weights())
-                  .isEqualTo(new InstanceMetadata.Weights(10, 1));
-            });
+        .allSatisfy(service -> {
+          assertThat(service.reason()).isEqualTo("slow responses");
+          assertThat(service.metadata().labels())
+              .isEqualTo(new ServiceMetadata(List.of("v2"), Map.of("team", "y")));
+          assertThat(service.metadata().weights()).isEqualTo(new InstanceMetadata.Weights(10, 1));
+        });
     assertThat(services)
         .extracting(RecordedService::reason)
         .filteredOn(reason -> reason.startsWith("returns after"))

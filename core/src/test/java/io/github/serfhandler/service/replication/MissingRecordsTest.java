@@ -159,7 +159,8 @@ class MissingRecordsTest {
   void runsOnlyWhileARecordIsMissing() {
     List<List<Problem>> runs = new ArrayList<>();
     Reactions tasks = new Reactions(() -> now, () -> {});
-    tasks.add("missing", Duration.ZERO, () -> runs.add(missing.problems()));
+    tasks.add(
+        "missing", Duration.ZERO, missing.problemChanges(), () -> runs.add(missing.problems()));
     assertThat(tasks.run()).isEqualTo(Reactions.COMPARISON.toNanos());
     see(member("plain", "10.0.0.3", ALIVE, "svc=shop/web:80"));
     long unused = tasks.run();

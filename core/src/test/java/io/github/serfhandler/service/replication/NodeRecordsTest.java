@@ -97,13 +97,12 @@ class NodeRecordsTest {
         .nodes()
         .get(0)
         .services()
-        .forEach(
-            one ->
-                shown.add(
-                    one
-                        + (one.down() ? " down " + one.reason() : "")
-                        + " "
-                        + one.metadata().labels().tags()));
+        .forEach(one ->
+            shown.add(
+                one
+                    + (one.down() ? " down " + one.reason() : "")
+                    + " "
+                    + one.metadata().labels().tags()));
     return shown;
   }
 

@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import io.github.serfhandler.testing.HeardReleases;
+import io.github.serfhandler.testing.VirtualTime;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -25,7 +26,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -43,7 +43,7 @@ import java.util.random.RandomGenerator;
  * view up to a second late. A network partition separates the odd-numbered nodes from the
  * even-numbered ones.
  */
-final class RecordCluster {
+final class RecordCluster extends VirtualTime {
   static final long MILLIS = 1_000_000;
 
   private static final int MAX_VIEWS = 8;
@@ -56,22 +56,9 @@ final class RecordCluster {
 
   private static final System.Logger LOG = System.getLogger("simulation");
 
-  /**
-   * A scheduled action. Actions with the same time run in the order in which they were scheduled.
-   */
-  private record Event(long at, long order, Runnable action) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event other) {
-      return at == other.at ? Long.compare(order, other.order) : Long.compare(at, other.at);
-    }
-  }
-
   final Random random;
   final List<Peer> peers = new ArrayList<>();
   private final List<View> views = new ArrayList<>();
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private long order;
-  long now = 1;
 
   /** The fraction of packets that are lost. */
   double loss;
@@ -95,6 +82,7 @@ final class RecordCluster {
   long bytes;
 
   RecordCluster(int nodes, long seed) {
+    now = 1; // The time 0 means that no work is scheduled.
     random = new Random(seed);
     for (int i = 0; i < Math.min(nodes, MAX_VIEWS); i++) {
       views.add(new View(i));
@@ -105,18 +93,7 @@ final class RecordCluster {
   }
 
   void later(long nanos, Runnable action) {
-    events.add(new Event(now + nanos, order++, action));
-  }
-
-  /** Advances the simulated time and runs all events that become due. */
-  void pass(Duration time) {
-    long end = now + time.toNanos();
-    while (!events.isEmpty() && events.peek().at() <= end) {
-      Event next = events.remove();
-      now = next.at();
-      next.action().run();
-    }
-    now = end;
+    at(now + nanos, action);
   }
 
   void divide(boolean divided) {

@@ -119,9 +119,8 @@ class RecordExchangeTest {
     assertThat(late.sent)
         .filteredOn(message -> message.member("ask").isPresent())
         .hasSizeBetween(1, 8);
-    large.peers.forEach(
-        peer ->
-            peer.register("shop/zoo:82", RecordCluster.service(State.WORKS, true, "", List.of())));
+    large.peers.forEach(peer ->
+        peer.register("shop/zoo:82", RecordCluster.service(State.WORKS, true, "", List.of())));
     large.pass(Duration.ofMillis(10));
     assertThat(large.peers)
         .allSatisfy(peer -> assertThat(shown(late, peer)).contains("shop/zoo:82"));
@@ -135,9 +134,8 @@ class RecordExchangeTest {
     balancer.join();
     large.pass(Duration.ofMinutes(1));
     List<Peer> owners = large.peers.subList(0, 40);
-    owners.forEach(
-        peer ->
-            peer.register("shop/zoo:82", RecordCluster.service(State.WORKS, true, "", List.of())));
+    owners.forEach(peer ->
+        peer.register("shop/zoo:82", RecordCluster.service(State.WORKS, true, "", List.of())));
     large.pass(Duration.ofMillis(10));
     assertThat(owners)
         .allSatisfy(peer -> assertThat(shown(balancer, peer)).contains("shop/zoo:82"));
@@ -154,18 +152,16 @@ class RecordExchangeTest {
           request ->
               request
                   .member("others")
-                  .ifPresent(
-                      names -> {
-                        String record =
-                            "{'node': '%s', 'next': 'x', 'services': {}}"
-                                .formatted(names.asArray().elements().get(0).asText());
-                        late.receive(
-                            json(
-                                "{'id': '%s', 'node': '%s', 'others': [%s]}"
-                                    .formatted(
-                                        request.required("id").asText(), peer.name, record)));
-                        forged.incrementAndGet();
-                      });
+                  .ifPresent(names -> {
+                    String record =
+                        "{'node': '%s', 'next': 'x', 'services': {}}"
+                            .formatted(names.asArray().elements().get(0).asText());
+                    late.receive(
+                        json(
+                            "{'id': '%s', 'node': '%s', 'others': [%s]}"
+                                .formatted(request.required("id").asText(), peer.name, record)));
+                    forged.incrementAndGet();
+                  });
     }
     late.join();
     large.pass(Duration.ofMinutes(1));

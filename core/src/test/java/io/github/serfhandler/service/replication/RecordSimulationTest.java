@@ -197,13 +197,12 @@ class RecordSimulationTest {
 
   private static Map<String, String> expected(Peer peer) {
     Map<String, String> expected = new TreeMap<>();
-    peer.told.forEach(
-        (endpoint, service) ->
-            expected.put(
-                endpoint,
-                (service.state().isDown() ? "down " : "")
-                    + service.reason()
-                    + service.metadata().labels().tags()));
+    peer.told.forEach((endpoint, service) ->
+        expected.put(
+            endpoint,
+            (service.state().isDown() ? "down " : "")
+                + service.reason()
+                + service.metadata().labels().tags()));
     return expected;
   }
 }

@@ -364,19 +364,18 @@ class TagPlanTest {
   Arbitrary<Map<String, String>> tags() {
     return Combinators.combine(
             services(), Arbitraries.integers().between(0, 460), Arbitraries.of(true, false))
-        .as(
-            (services, size, down) -> {
-              Map<String, String> tags = new TreeMap<>();
-              tags.put("large", "x".repeat(size));
-              if (!services.isEmpty()) {
-                tags.put("svc", String.join(",", services.keySet()));
-                tags.put("products", "shop");
-              }
-              if (down && !services.isEmpty()) {
-                tags.put("down", services.keySet().iterator().next());
-              }
-              return tags;
-            })
+        .as((services, size, down) -> {
+          Map<String, String> tags = new TreeMap<>();
+          tags.put("large", "x".repeat(size));
+          if (!services.isEmpty()) {
+            tags.put("svc", String.join(",", services.keySet()));
+            tags.put("products", "shop");
+          }
+          if (down && !services.isEmpty()) {
+            tags.put("down", services.keySet().iterator().next());
+          }
+          return tags;
+        })
         .filter(tags -> Node.encodedSize(tags) <= Node.MAX_TAG_BYTES);
   }
 

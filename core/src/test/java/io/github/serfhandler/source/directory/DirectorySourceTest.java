@@ -180,6 +180,18 @@ class DirectorySourceTest {
   }
 
   @Test
+  void readsAChangedFileOnlyAfterTheListingThatPublishesIt() throws Exception {
+    Key key = Key.parse("shop/db");
+    assertThat(listAt(0)).isEmpty();
+    Files.writeString(Files.createDirectory(root.resolve("shop")).resolve("db.json"), "{}");
+    for (int seconds : List.of(1, 4, 5)) { // The file is unknown, settling, and then reported.
+      assertThatThrownBy(() -> source.readListed(key)).hasMessageContaining("has just changed");
+      assertThat(listAt(seconds)).hasSize(seconds == 4 ? 1 : 0);
+    }
+    assertThat(source.readListed(key)).isPresent();
+  }
+
+  @Test
   void readsAFileThatGrowsWithPausesOnceItIsComplete() throws Exception {
     Path file = write("shop/db.yml", "a: 0\n");
     listAt(0);

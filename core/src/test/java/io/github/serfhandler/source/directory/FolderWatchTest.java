@@ -45,22 +45,20 @@ class FolderWatchTest {
       watch.add(List.of(folder, quiet));
       await()
           .pollInSameThread()
-          .until(
-              () -> {
-                for (int i = 0; i < 3 * FileEvents.MAX_OTHER_WRITES; i++) {
-                  Files.writeString(folder.resolve("log" + i % 2), "a request");
-                }
-                Path file = Files.writeString(quiet.resolve("db.json"), "{}");
-                return watch.written().equals(Set.of(file));
-              });
+          .until(() -> {
+            for (int i = 0; i < 3 * FileEvents.MAX_OTHER_WRITES; i++) {
+              Files.writeString(folder.resolve("log" + i % 2), "a request");
+            }
+            Path file = Files.writeString(quiet.resolve("db.json"), "{}");
+            return watch.written().equals(Set.of(file));
+          });
       await()
           .pollInSameThread()
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () -> {
-                Path file = Files.writeString(folder.resolve("db.json"), "{}");
-                return watch.written().contains(file);
-              });
+          .until(() -> {
+            Path file = Files.writeString(folder.resolve("db.json"), "{}");
+            return watch.written().contains(file);
+          });
     }
   }
 }

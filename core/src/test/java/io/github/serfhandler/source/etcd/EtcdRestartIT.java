@@ -34,10 +34,8 @@ class EtcdRestartIT {
       EtcdWatchFixture.await(() -> run.values().size() == 1);
       assertThat(run.failures)
           .noneMatch(line -> line.contains("chunked"))
-          .noneMatch(
-              line ->
-                  line.contains("watching")
-                      && line.contains("check that this is etcd's client port"));
+          .noneMatch(line ->
+              line.contains("watching") && line.contains("check that this is etcd's client port"));
 
       // Make the server hang.
       int failures = run.failures.size();

@@ -156,11 +156,10 @@ class FaultyEtcdTest {
 
   @Test
   void doesNotListAPartOfTheProductsIfARoleCannotBeRead() {
-    etcd.onRange(
-        request ->
-            request.contains("\"key\":\"Lw==\"") // This is the request for all keys.
-                ? "{\"error\":\"etcdserver: permission denied\",\"code\":7}"
-                : FakeGateway.RANGE);
+    etcd.onRange(request ->
+        request.contains("\"key\":\"Lw==\"") // This is the request for all keys.
+            ? "{\"error\":\"etcdserver: permission denied\",\"code\":7}"
+            : FakeGateway.RANGE);
     etcd.answer("/v3/auth/user/get", 200, "{\"roles\":[\"app\",\"shop\"]}");
     etcd.on(
         "/v3/auth/role/get",
@@ -186,13 +185,10 @@ class FaultyEtcdTest {
   @Tag("slow")
   void opensItsWatchOnceWhileOthersWrite() {
     AtomicInteger revision = new AtomicInteger(5);
-    etcd.onRange(
-        request ->
-            FakeGateway.RANGE.replace(
-                "\"revision\":\"5\"",
-                "\"revision\":\""
-                    + revision.addAndGet(request.contains("count") ? 1000 : 0)
-                    + "\""));
+    etcd.onRange(request ->
+        FakeGateway.RANGE.replace(
+            "\"revision\":\"5\"",
+            "\"revision\":\"" + revision.addAndGet(request.contains("count") ? 1000 : 0) + "\""));
     String sign = "{\"result\":{" + FakeGateway.HEADER.replace("\"5\"", "\"9000\"") + "}}\n";
     etcd.stream(FakeGateway.CREATED + sign, true);
     try (EtcdWatchFixture run = new EtcdWatchFixture(EtcdWatchFixture.settings(etcd.endpoint()))) {
@@ -275,11 +271,10 @@ class FaultyEtcdTest {
             Optional.of(new EtcdSettings.User("app", passwords::remove)),
             open.tls());
     etcd.answer("/v3/auth/authenticate", 200, "{\"token\":\"t\"}");
-    etcd.onRange(
-        request ->
-            passwords.isEmpty()
-                ? FakeGateway.RANGE
-                : "{\"error\":\"etcdserver: invalid auth token\",\"code\":16}");
+    etcd.onRange(request ->
+        passwords.isEmpty()
+            ? FakeGateway.RANGE
+            : "{\"error\":\"etcdserver: invalid auth token\",\"code\":16}");
     try (EtcdSource source = EtcdWatchFixture.source(settings)) {
       assertThat(source.read(new Key("app", "main"))).isPresent();
     }

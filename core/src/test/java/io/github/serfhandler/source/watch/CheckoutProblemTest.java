@@ -35,13 +35,12 @@ class CheckoutProblemTest {
     assertThat(problem.problems())
         .singleElement()
         .returns(ProblemCode.SOURCE_OUTDATED, Problem::code)
-        .satisfies(
-            found -> {
-              assertThat(found)
-                  .hasToString(
-                      "directory /srv is out of date: git fetch fails: no route; run: git fetch");
-              assertThat(found.since()).isEqualTo(241_000);
-            });
+        .satisfies(found -> {
+          assertThat(found)
+              .hasToString(
+                  "directory /srv is out of date: git fetch fails: no route; run: git fetch");
+          assertThat(found.since()).isEqualTo(241_000);
+        });
     problem.update(GOOD);
     assertThat(problem.problems()).isEmpty();
     assertThat(log.lines())

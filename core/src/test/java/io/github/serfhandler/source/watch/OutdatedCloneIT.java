@@ -68,7 +68,7 @@ class OutdatedCloneIT {
     /** Receives the versions as from the peer port, which does not say that they have a source. */
     void catchUpWith(Watcher other) throws InterruptedException {
       for (Key key : List.of(DB, PurgeMarker.keyFor(DB))) {
-        node.replica.applyAll(other.node.replica.newest(key).stream().toList(), "peer");
+        node.replica.facade().applyAll(other.node.replica.newest(key).stream().toList(), "peer");
       }
     }
 

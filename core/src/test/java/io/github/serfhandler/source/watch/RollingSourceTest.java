@@ -249,20 +249,20 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       RolloutQueue.Owner owner =
           new RolloutQueue.Owner() {
             @Override
-            public void succeeded(Update update) {
-              ended.add(update);
+            public void succeeded(List<Update> updates) {
+              ended.addAll(updates);
             }
 
             @Override
             public void ended(Update update, Rollout.FailureKind how, String reason) {
               if (!ended.isEmpty()) { // The retry delay of the previous key has expired.
-                queue.add(ended.get(ended.size() - 1), false, this);
+                queue.add(List.of(ended.get(ended.size() - 1)), false, this);
               }
               ended.add(update);
             }
           };
       for (String name : List.of("a", "b", "c", "d")) {
-        queue.add(Update.of(new Key("shop", name), 2, JsonObject.EMPTY), false, owner);
+        queue.add(List.of(Update.of(new Key("shop", name), 2, JsonObject.EMPTY)), false, owner);
       }
       for (long wait = 0; ended.size() < 4 && wait < WorkerThread.NEVER; ) {
         wait = queue.step();

@@ -5,6 +5,8 @@ import static io.github.serfhandler.problem.Problem.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.groups.Tuple.tuple;
 
+import io.github.serfhandler.config.ChangeSetId;
+import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PurgeMarker;
@@ -28,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -970,15 +973,22 @@ class SourceWatcherTest {
   }
 
   @Test
-  void sendsAtMostAHundredKeysOfAListing() throws Exception {
-    int keys = 2 * SourceWatcher.MAX_BROADCASTS_PER_LISTING;
-    for (int i = 0; i < keys; i++) {
+  void publishesAListingAsOneChangeSetForEachProduct() throws Exception {
+    for (int i = 0; i < 200; i++) {
       store.put("shop/key" + i, "{}");
     }
+    store.put("mail/a", "{}");
+    store.put("mail/b", "{}");
     try (WatchingNode node = node()) {
       node.list();
-      assertThat(node.count("published")).isEqualTo(keys);
-      assertThat(node.sent).hasSize(SourceWatcher.MAX_BROADCASTS_PER_LISTING);
+      Set<ChangeSetId> sets = new HashSet<>();
+      for (String product : List.of("shop", "mail")) {
+        for (KeyState key : node.replica.store().states(product).values()) {
+          assertThat(key.newest().orElseThrow().isFromStore()).isTrue();
+          sets.add(ChangeSetId.of(key.newest().orElseThrow().authorship()).orElseThrow());
+        }
+      }
+      assertThat(sets).extracting(ChangeSetId::size).containsExactlyInAnyOrder(200, 2);
     }
   }
 

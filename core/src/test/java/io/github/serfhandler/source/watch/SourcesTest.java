@@ -9,9 +9,9 @@ import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -57,7 +57,7 @@ class SourcesTest {
     RecordingLog log = new RecordingLog();
     Clock clock = Clock.systemUTC();
     FileStore files = new FileStore(clock, log.lines()::add);
-    ConfigStore config = new ConfigStore(confDir, files, clock, 1, log.lines()::add);
+    LocalStore config = new LocalStore(confDir, files, clock, 1, log.lines()::add);
     Sources.PublishSettings settings =
         new Sources.PublishSettings(DeletePolicy.OFF, Optional.empty(), Optional.empty());
     try (Sources sources =
@@ -65,7 +65,7 @@ class SourcesTest {
             Scheduler.SYSTEM,
             Map.of("memory", store),
             settings,
-            new Replica(config, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
+            new LocalReplica(config, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
             NOBODY,
             files,
             confDir,

@@ -2,11 +2,11 @@ package io.github.serfhandler.source.watch;
 
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeyLimit;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -43,7 +43,7 @@ import java.util.function.BiFunction;
  * and it sends nothing.
  */
 final class WatchingNode implements AutoCloseable {
-  final Replica replica;
+  final LocalReplica replica;
   final SourceWatcher follower;
   private final Optional<RolloutQueue> rollouts;
   private final BiFunction<ConfigSource, List<SourceWatcher>, SourceWatcher> opener;
@@ -109,26 +109,25 @@ final class WatchingNode implements AutoCloseable {
       Optional<RolloutCoordinator.Host> host,
       Trust trust) {
     FileStore files = new FileStore(Clock.systemUTC(), lines::add);
-    ConfigStore store = new ConfigStore(directory, files, clock, 2, lines::add);
-    replica = new Replica(store, trust, rules);
+    LocalStore store = new LocalStore(directory, files, clock, 2, lines::add);
+    replica = new LocalReplica(store, trust, rules);
     Optional<SigningKey> key =
         signer.map(pair -> SigningKey.parse(pair.text()).forCluster("cluster1"));
     rollouts =
-        host.map(
-            leader ->
-                new RolloutQueue(
-                    Scheduler.SYSTEM,
-                    leader,
-                    new RolloutCoordinator.Options(
-                        Rollout.SOAK,
-                        Rollout.TIMEOUT,
-                        Rollout.ROUND,
-                        Publisher.Limits.DEFAULT,
-                        key,
-                        List.of(),
-                        AcceptedEffects.NONE),
-                    Duration.ofSeconds(1),
-                    replica));
+        host.map(leader ->
+            new RolloutQueue(
+                Scheduler.SYSTEM,
+                leader,
+                new RolloutCoordinator.Options(
+                    Rollout.SOAK,
+                    Rollout.TIMEOUT,
+                    Rollout.ROUND,
+                    Publisher.Limits.DEFAULT,
+                    key,
+                    List.of(),
+                    AcceptedEffects.NONE),
+                Duration.ofSeconds(1),
+                replica));
     WorkerThread worker = Scheduler.SYSTEM.worker(Activity.FILES);
     Sources.PublishSettings settings = new Sources.PublishSettings(deletes, key, rollouts);
     Publisher publisher = new Publisher(client, Publisher.Limits.DEFAULT);

@@ -13,6 +13,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.files.FileSpec;
@@ -75,7 +76,7 @@ final class ApiRoutes implements PortService {
         new Dashboard(
             scheduler,
             options(settings),
-            configuration.store(),
+            LocalStore.of(configuration.store()),
             api,
             network.problems,
             () -> network.backend.status(),

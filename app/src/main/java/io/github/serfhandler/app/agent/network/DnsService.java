@@ -14,7 +14,6 @@ import io.github.serfhandler.schedule.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a DNS server for each of {@code dns.listen} and {@code dns.bridge}, and passes each snapshot
  * to them. An address that cannot be opened does not affect the other one. Thread-safe, except that
- * {@link #refresh} and {@link #close} must not run concurrently.
+ * {@link #apply}, {@link #refresh} and {@link #close} must not run concurrently.
  */
 final class DnsService implements PortService {
   private static final List<Setting<InetSocketAddress>> ADDRESSES =
@@ -33,10 +32,8 @@ final class DnsService implements PortService {
   private final Scheduler scheduler;
   private final NetworkServices network;
   private final Map<Setting<InetSocketAddress>, Opener> openers = new ConcurrentHashMap<>();
+  private final Map<Setting<InetSocketAddress>, DnsServer> servers = new ConcurrentHashMap<>();
   private Settings settings = Settings.defaults();
-
-  @GuardedBy("this")
-  private final Map<Setting<InetSocketAddress>, DnsServer> servers = new HashMap<>();
 
   @GuardedBy("this")
   private @Nullable Snapshot latest;
@@ -54,12 +51,12 @@ final class DnsService implements PortService {
                 queries()));
   }
 
-  private synchronized long queries() {
+  private long queries() {
     return servers.values().stream().mapToLong(DnsServer::queries).sum();
   }
 
   @Override
-  public synchronized void apply(Settings next) {
+  public void apply(Settings next) {
     for (Setting<InetSocketAddress> listen : ADDRESSES) {
       DnsServer server = servers.get(listen);
       if (!next.get(listen).equals(settings.get(listen))) {
@@ -134,7 +131,7 @@ final class DnsService implements PortService {
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
     servers.values().forEach(DnsServer::close);
   }
 }

@@ -24,6 +24,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Input;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.Trigger;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -283,8 +284,11 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   /** Returns which ports cannot be opened, and why. */
   public List<Problem> problems() {
-    updates.track();
     return ports.stream().flatMap(port -> port.service.problems().stream()).toList();
+  }
+
+  public Input problemChanges() {
+    return updates;
   }
 
   /** Closes all ports, after passing them on to the next process if that is possible. */

@@ -151,10 +151,8 @@ public final class CatalogCommands {
     ProblemList list = new ProblemList(Clock.systemUTC());
     list.others("users", () -> problems);
     return list.evaluate("").stream()
-        .map(
-            one ->
-                "%s: %s: %s"
-                    .formatted(one.severity().word(), Names.of(one.nodes()), one.on(List.of())))
+        .map(one ->
+            "%s: %s: %s".formatted(one.severity().word(), Names.of(one.nodes()), one.on(List.of())))
         .toList();
   }
 
@@ -182,10 +180,9 @@ public final class CatalogCommands {
     known.forEach(named::remove);
     named.remove(ProductSubscription.ALL);
     return named.stream()
-        .map(
-            product ->
-                "no node belongs to the product %s%s"
-                    .formatted(SafeText.escape(product), NameSuggestions.hint(product, known)))
+        .map(product ->
+            "no node belongs to the product %s%s"
+                .formatted(SafeText.escape(product), NameSuggestions.hint(product, known)))
         .toList();
   }
 

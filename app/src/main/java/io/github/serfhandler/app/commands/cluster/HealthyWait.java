@@ -59,16 +59,15 @@ final class HealthyWait {
   /** Turns the notes about restarts into warnings, because the next machine must wait for them. */
   static ClusterReport withRestarts(ClusterReport report) {
     List<Problem> problems = new ArrayList<>(report.problems());
-    problems.replaceAll(
-        one ->
-            RESTARTS.contains(one.code())
-                ? Problem.warning(one.code(), one.text())
-                    .because(one.reason())
-                    .fix(one.remedy())
-                    .naming(one.about())
-                    .on(one.nodes())
-                    .found(one.since())
-                : one);
+    problems.replaceAll(one ->
+        RESTARTS.contains(one.code())
+            ? Problem.warning(one.code(), one.text())
+                .because(one.reason())
+                .fix(one.remedy())
+                .naming(one.about())
+                .on(one.nodes())
+                .found(one.since())
+            : one);
     problems.sort(Comparator.comparing(Problem::severity));
     return report.with(problems);
   }

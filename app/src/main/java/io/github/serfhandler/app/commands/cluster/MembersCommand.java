@@ -14,7 +14,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfInterruptedException;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.PassResult;
@@ -122,7 +122,7 @@ public final class MembersCommand implements Command.Work {
    */
   public static PassResult pass(
       Settings settings,
-      ConfigStore configuration,
+      LocalStore configuration,
       String agentName,
       Consumer<String> warnings,
       Consumer<String> reloads) {
@@ -135,9 +135,8 @@ public final class MembersCommand implements Command.Work {
       // Read the guard's state in parallel: in a large cluster that takes as long as reading the
       // member list.
       FutureTask<Discovery> task =
-          new FutureTask<>(
-              () ->
-                  Factories.discovery(settings, files, store, configuration, distances, warnings));
+          new FutureTask<>(() ->
+              Factories.discovery(settings, files, store, configuration, distances, warnings));
       DaemonThreads.create("guard-memory", task).start();
       String name = agentName.isEmpty() ? client.stats().agentName() : agentName;
       List<Member> members = client.members();

@@ -31,9 +31,8 @@ final class ChangedNumbers {
     if (before instanceof JsonObject old && after instanceof JsonObject object) {
       object
           .members()
-          .forEach(
-              (name, value) ->
-                  old.member(name).ifPresent(was -> compare(path + "." + name, was, value)));
+          .forEach((name, value) ->
+              old.member(name).ifPresent(was -> compare(path + "." + name, was, value)));
     } else if (before instanceof JsonArray old && after instanceof JsonArray array) {
       for (int i = 0; i < Math.min(old.size(), array.size()); i++) {
         compare(path + "." + i, old.elements().get(i), array.elements().get(i));

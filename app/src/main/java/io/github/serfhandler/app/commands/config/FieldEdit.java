@@ -41,8 +41,10 @@ import org.jspecify.annotations.Nullable;
  * </table>
  *
  * <p>A value is never interpreted as a file reference, so a script can pass on untrusted input.
- * Missing fields are created, but missing parent objects are not, because a misspelt name would
- * create a new object.
+ * Missing fields and their missing parent objects are created, and the description of the edit
+ * suggests an existing field with a similar name. A parent is not created if the path is ambiguous:
+ * {@code hosts.0} may mean an array, and {@code pool.max} beside a field {@code "pool.min"} may
+ * mean another name that contains a dot.
  */
 final class FieldEdit {
   private static final Pattern SECRET =
@@ -329,13 +331,12 @@ final class FieldEdit {
    * db1 and db2, are not suggested.
    */
   private String nameHint(JsonObject content) {
-    List<String> parent = names.subList(0, names.size() - 1);
+    List<String> parent = existingParent(content);
     List<String> path = find(content, parent);
-    JsonValue around = parent.isEmpty() ? content : path.isEmpty() ? null : get(content, path);
-    if (!(around instanceof JsonObject object) || operation == Operation.ADD) {
+    if (!(get(content, path) instanceof JsonObject object) || operation == Operation.ADD) {
       return "";
     }
-    String name = names.get(names.size() - 1);
+    String name = names.get(parent.size());
     List<String> others =
         object.members().keySet().stream()
             .filter(other -> !withoutDigits(other).equals(withoutDigits(name)))
@@ -432,12 +433,11 @@ final class FieldEdit {
     boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
     return isTyped && after.equals(new JsonText(text))
         ? truth(text)
-            .map(
-                truth ->
-                    "; stored as a string: for the boolean "
-                        + truth.compact()
-                        + ", write "
-                        + shownJson(truth))
+            .map(truth ->
+                "; stored as a string: for the boolean "
+                    + truth.compact()
+                    + ", write "
+                    + shownJson(truth))
             .orElse("")
         : "";
   }
@@ -457,18 +457,25 @@ final class FieldEdit {
     }
   }
 
+  /** Returns the names of the innermost parent that exists; empty if that is the whole content. */
+  private List<String> existingParent(JsonObject content) {
+    int count = names.size() - 1;
+    while (count > 0 && find(content, names.subList(0, count)).isEmpty()) {
+      count--;
+    }
+    return names.subList(0, count);
+  }
+
   /** Returns the path for a new field of an object or a new last element of an array. */
   private List<String> newPath(JsonObject content) {
-    List<String> parent = names.subList(0, names.size() - 1);
-    String name = names.get(names.size() - 1);
-    if (parent.isEmpty()) {
-      return names;
-    }
+    List<String> parent = existingParent(content);
+    String name = names.get(parent.size());
     List<String> path = new ArrayList<>(find(content, parent));
-    JsonValue around = path.isEmpty() ? null : get(content, path);
+    JsonValue around = get(content, path);
     if (around instanceof JsonObject
         || (around instanceof JsonArray array && name.equals(Integer.toString(array.size())))) {
-      path.add(name);
+      requireUnambiguous(around, parent.size());
+      path.addAll(names.subList(parent.size(), names.size()));
       return path;
     }
     String joined = SafeText.escape(String.join(".", parent));
@@ -477,20 +484,27 @@ final class FieldEdit {
           "cannot set %s: %s has %d elements, numbered from %s.0; to add an element, write %s+=VALUE"
               .formatted(shown(), joined, array.size(), joined, joined));
     }
-    if (around != null) {
-      throw new FailedException(
-          "cannot set %s: %s is %s, not an object".formatted(shown(), joined, around.kind()));
-    }
-    String hint = NameSuggestions.hint(parent.get(0), List.copyOf(content.members().keySet()));
     throw new FailedException(
-        "cannot set %s: there is no object %s%s To create it, write '%s:={\"%s\": ...}'; for a field name that contains a dot, write '\"%s\"=...'"
-            .formatted(
-                shown(),
-                joined,
-                hint.isEmpty() ? "." : SafeText.escape(hint),
-                joined,
-                SafeText.escape(name),
-                SafeText.escape(String.join(".", names))));
+        "cannot set %s: %s is %s, not an object".formatted(shown(), joined, around.kind()));
+  }
+
+  /** Fails if the missing parents, which start at this index, may not be meant as objects. */
+  private void requireUnambiguous(JsonValue around, int first) {
+    for (int i = first + 1; i < names.size(); i++) {
+      String joined = SafeText.escape(String.join(".", names.subList(0, i)));
+      if (names.get(i).matches("\\d+")) {
+        throw new FailedException(
+            "cannot set %1$s: there is no array or object %2$s; to create it, write '%2$s:=[...]' or '%2$s:={...}'"
+                .formatted(shown(), joined));
+      }
+      if (around instanceof JsonObject object
+          && object.members().keySet().stream()
+              .anyMatch(other -> other.startsWith(names.get(first) + "."))) {
+        throw new FailedException(
+            "cannot set %1$s: there is no object %2$s, but there are field names that begin with \"%2$s.\"; put a name that contains a dot in double quotes, as in '\"a.b\"=1', or create the object with '%2$s:={}'"
+                .formatted(shown(), joined));
+      }
+    }
   }
 
   /**
@@ -532,6 +546,7 @@ final class FieldEdit {
 
   /**
    * Returns a copy in which the value at a path is replaced, or removed if {@code after} is null.
+   * Missing parents become objects.
    */
   private static JsonValue replace(JsonValue value, List<String> path, @Nullable JsonValue after) {
     String name = path.get(0);
@@ -539,7 +554,9 @@ final class FieldEdit {
         path.size() == 1
             ? after
             : replace(
-                Objects.requireNonNull(child(value, name)), path.subList(1, path.size()), after);
+                Objects.requireNonNullElse(child(value, name), JsonObject.EMPTY),
+                path.subList(1, path.size()),
+                after);
     if (value instanceof JsonObject object) {
       if (next == null) {
         return object.without(name);

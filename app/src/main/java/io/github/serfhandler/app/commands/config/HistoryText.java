@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.commands.config;
 
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RollbackMarker;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
@@ -39,7 +39,7 @@ final class HistoryText {
    *
    * @param history the published versions, newest first; not empty
    */
-  static List<String> unlisted(ConfigStore store, Key key, List<Entry> history)
+  static List<String> unlisted(LocalStore store, Key key, List<Entry> history)
       throws InterruptedException {
     List<String> lines = new ArrayList<>();
     Version newest = history.get(0).version();
@@ -48,15 +48,14 @@ final class HistoryText {
     if (marked > staged.map(StagedVersion::version).orElse(newest).number()) {
       lines.add("version %d is not listed: %s".formatted(marked, rolledBack("")));
     }
-    staged.ifPresent(
-        one ->
-            lines.add(
-                "version %d is not listed: %s"
-                    .formatted(
-                        one.version().number(),
-                        one.isReturned()
-                            ? rolledBack(one.fault())
-                            : "it is staged by a rolling update in progress")));
+    staged.ifPresent(one ->
+        lines.add(
+            "version %d is not listed: %s"
+                .formatted(
+                    one.version().number(),
+                    one.isReturned()
+                        ? rolledBack(one.fault())
+                        : "it is staged by a rolling update in progress")));
     List<Long> gaps = gaps(history);
     if (!gaps.isEmpty()) {
       lines.add(

@@ -12,6 +12,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ChangeSetId;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
@@ -199,7 +200,9 @@ final class LocalCommands {
   }
 
   private static int history(Invocation invocation) throws InterruptedException {
-    Rows rows = new Rows("version", "time", "origin", "bytes", "sha256", "state", "by", "message");
+    Rows rows =
+        new Rows("version", "time", "origin", "bytes", "sha256", "state", "by", "message", "set")
+            .optional("set");
     Key key = PairNames.key(invocation);
     LocalCopy local = new LocalCopy(invocation);
     List<Entry> history = local.history(key);
@@ -216,8 +219,9 @@ final class LocalCommands {
           entry.size(),
           isShort ? hash.substring(0, SHORT_HASH) : hash,
           version.deleted() ? "deleted" : state,
-          entry.authorship().by(),
-          entry.authorship().message());
+          ChangeSetId.author(entry.authorship()),
+          entry.authorship().message(),
+          ChangeSetId.of(entry.authorship()).map(ChangeSetId::name).orElse(null));
     }
     rows.print(invocation);
     if (!isJson) {
@@ -305,11 +309,10 @@ final class LocalCommands {
         local
             .store()
             .restore(key)
-            .orElseThrow(
-                () ->
-                    new FailedException(
-                        "cannot restore %s: its history file is corrupt; wait for this node to fetch the key from other nodes, or publish it again"
-                            .formatted(key)));
+            .orElseThrow(() ->
+                new FailedException(
+                    "cannot restore %s: its history file is corrupt; wait for this node to fetch the key from other nodes, or publish it again"
+                        .formatted(key)));
     result.notice().ifPresent(notice -> invocation.note(SafeText.escape(notice)));
     invocation.print((result.changed() ? "restored " : "unchanged ") + key + " " + result.stored());
     return ExitStatus.DONE;

@@ -5,8 +5,8 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.kv.PlainPair;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ final class PairNames {
           "cannot look up %s in %s yet: this node is still catching up with the other nodes; try again"
               .formatted(SafeText.quote(name), product));
     }
-    ConfigStore store = invocation.configStore();
+    LocalStore store = invocation.configStore();
     return candidates.stream()
         .filter(key -> Files.exists(key.file(confDir)))
         .findFirst()

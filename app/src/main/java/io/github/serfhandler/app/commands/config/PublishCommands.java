@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.config.input.InputFile;
 import io.github.serfhandler.app.publish.DryRun;
 import io.github.serfhandler.app.publish.LocalCopy;
@@ -16,9 +17,9 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.settings.validation.UnusableKeys;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -96,7 +97,7 @@ public final class PublishCommands {
    * newest version.
    */
   private static void warnOfChangedNumbers(
-      Invocation invocation, Key key, ConfigStore store, Optional<Version> base, JsonObject content)
+      Invocation invocation, Key key, LocalStore store, Optional<Version> base, JsonObject content)
       throws InterruptedException {
     Optional<Version> before = base.isPresent() ? base : store.newest(key);
     Optional<JsonObject> old =
@@ -174,14 +175,31 @@ public final class PublishCommands {
 
     return command(
             "config rollback",
-            "republishes an earlier version of a key, or aborts its rolling update",
+            "republishes an earlier version of a key or change set, or aborts a rolling update",
             PublishCommands::rollback)
-        .arguments("PRODUCT KEY")
-        .options(TO)
+        .arguments("PRODUCT [KEY]")
+        .options(TO, SetRollback.OPTION, Publication.FORCE, DryRun.OPTION)
         .options(Publication.ROLLING_OPTIONS);
   }
 
   private static int rollback(Invocation invocation) throws IOException, InterruptedException {
+    Optional<String> set = invocation.given(SetRollback.OPTION);
+    if (set.isPresent() == invocation.argument(1).isPresent()) {
+      throw new UsageException(
+          set.isPresent()
+              ? "--set undoes all keys of a change set; omit the KEY"
+              : "missing argument KEY; specify a key, or --set=ID");
+    }
+    for (Setting<?> option :
+        set.isPresent() ? List.of(TO, Publication.VERSION) : List.of(Publication.FORCE)) {
+      if (invocation.given(option).isPresent()) {
+        throw new UsageException(
+            option + (set.isPresent() ? " needs a KEY" : " needs --set") + "; omit the option");
+      }
+    }
+    if (set.isPresent()) {
+      return new SetRollback(invocation, set.get()).run();
+    }
     Key key = PairNames.key(invocation);
     Optional<Long> to = invocation.given(TO);
     if (to.isEmpty() && RollingPublication.end(invocation, key)) {

@@ -21,8 +21,8 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.config.ClusterIdentity;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.StoredSignatures.Signed;
 import io.github.serfhandler.config.Trust;
@@ -127,10 +127,9 @@ final class ResignCommand {
   private Resigner open(SerfClient client) {
     PeerSecret secret =
         Factories.peerSecret(settings)
-            .orElseThrow(
-                () ->
-                    new FailedException(
-                        "cannot read the nodes' signatures without the peer port; set peer.listen and peer.secret_file on all nodes"));
+            .orElseThrow(() ->
+                new FailedException(
+                    "cannot read the nodes' signatures without the peer port; set peer.listen and peer.secret_file on all nodes"));
     ProductNodes cluster = new ProductNodes(client, invocation);
     Optional<String> identity = cluster.identity(ProductNodes.Answers.NONE);
     return new Resigner(
@@ -182,26 +181,24 @@ final class ResignCommand {
     SortedMap<String, String> signers = new TreeMap<>(NaturalOrder.INSTANCE);
     resigner
         .responses()
-        .forEach(
-            (name, node) -> {
-              if (!node.trusted().isEmpty()
-                  && node.trusted().stream().noneMatch(one -> one.key().equals(own.key()))) {
-                notReady.put(
-                    name,
-                    "the key %s is not trusted yet, or was mistyped; run there: serf-handler join --trust OLD --trust NEW"
-                        .formatted(label(own)));
-                blocked.addAll(node.products());
-              }
-              node.signer()
-                  .filter(one -> !one.key().equals(own.key()))
-                  .ifPresent(one -> signers.put(name, label(one)));
-            });
+        .forEach((name, node) -> {
+          if (!node.trusted().isEmpty()
+              && node.trusted().stream().noneMatch(one -> one.key().equals(own.key()))) {
+            notReady.put(
+                name,
+                "the key %s is not trusted yet, or was mistyped; run there: serf-handler join --trust OLD --trust NEW"
+                    .formatted(label(own)));
+            blocked.addAll(node.products());
+          }
+          node.signer()
+              .filter(one -> !one.key().equals(own.key()))
+              .ifPresent(one -> signers.put(name, label(one)));
+        });
     NodeReasons.group(signers)
-        .forEach(
-            (signer, nodes) ->
-                invocation.warn(
-                    "%s: the daemon signs with %s; before you distrust that key, replace config.signing_key_file there and reload"
-                        .formatted(names(nodes), signer)));
+        .forEach((signer, nodes) ->
+            invocation.warn(
+                "%s: the daemon signs with %s; before you distrust that key, replace config.signing_key_file there and reload"
+                    .formatted(names(nodes), signer)));
     report(blocked, "skipping the product, because some of its nodes do not trust the new key");
     return blocked;
   }
@@ -242,7 +239,7 @@ final class ResignCommand {
   }
 
   private void printTable(Resigner resigner, List<Finding> found) throws InterruptedException {
-    ConfigStore store = invocation.configStore();
+    LocalStore store = invocation.configStore();
     Rows rows = new Rows("key", "version", "state", "signer", "nodes", "pair").optional("pair");
     for (Finding one :
         found.stream().sorted(Comparator.comparing(each -> each.stored().key())).toList()) {

@@ -278,13 +278,12 @@ final class StatusCommand {
     SortedSet<String> asked = ProductNodes.names();
     cluster
         .byProduct()
-        .forEach(
-            (product, members) -> {
-              if (selected.isEmpty() || selected.get().equals(product)) {
-                products.add(product);
-                asked.addAll(members);
-              }
-            });
+        .forEach((product, members) -> {
+          if (selected.isEmpty() || selected.get().equals(product)) {
+            products.add(product);
+            asked.addAll(members);
+          }
+        });
     ProductNodes.Answers answers = ask(selected.orElse(""), asked);
     if (selected.isEmpty()) {
       for (ConfigStatus status : answers.statuses().values()) {

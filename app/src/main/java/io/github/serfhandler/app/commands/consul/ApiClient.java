@@ -51,6 +51,7 @@ record ApiClient(
   /** Limits a response that is read as a whole, and each element of a list. */
   private static final int MAX_BYTES = 48 << 20;
 
+  private static final int MAX_ELEMENTS = 500_000;
   private static final int MAX_REASON_BYTES = 16 << 10;
   private static final String MALFORMED =
       "the response is incomplete, too large, or not from Consul's API";
@@ -76,10 +77,9 @@ record ApiClient(
         settings
             .get(SettingsTable.API_SOCKET)
             .filter(Files::exists)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "serf-handler is not running with api.socket; wait until it has started, or run serf-handler init or join first"));
+            .orElseThrow(() ->
+                new IOException(
+                    "serf-handler is not running with api.socket; wait until it has started, or run serf-handler init or join first"));
     return new ApiClient(
         "serf-handler at " + socket, UnixDomainSocketAddress.of(socket), null, Map.of());
   }
@@ -127,6 +127,9 @@ record ApiClient(
           JsonArrayReader reader = new JsonArrayReader(body, MAX_BYTES / 8);
           List<T> all = new ArrayList<>();
           for (var next = reader.next(); next.isPresent(); next = reader.next()) {
+            if (all.size() == MAX_ELEMENTS) {
+              throw new IOException("the response has more than " + MAX_ELEMENTS + " entries");
+            }
             all.add(converter.apply(next.get()));
           }
           return all;
@@ -157,6 +160,8 @@ record ApiClient(
     } catch (EOFException | ProtocolException | JsonException e) {
       // The parser's message may quote a secret.
       throw new IOException(failure(path, MALFORMED));
+    } catch (OutOfMemoryError e) { // What was read is garbage by now.
+      throw new IOException(failure(path, "the response is too large; raise SERF_HANDLER_HEAP"), e);
     } catch (IOException e) {
       throw new IOException(failure(path, FailedException.describe(e)), e);
     }

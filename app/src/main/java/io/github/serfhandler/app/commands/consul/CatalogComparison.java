@@ -130,11 +130,8 @@ final class CatalogComparison {
     try {
       List<String> all =
           Stream.of(InetAddress.getAllByName(host))
-              .map(
-                  one ->
-                      one.isLoopbackAddress() || one.isAnyLocalAddress()
-                          ? node
-                          : Addresses.text(one))
+              .map(one ->
+                  one.isLoopbackAddress() || one.isAnyLocalAddress() ? node : Addresses.text(one))
               .toList();
       return chosen.filter(all::contains).orElse(all.get(0));
     } catch (UnknownHostException e) {
@@ -146,12 +143,10 @@ final class CatalogComparison {
       Map<String, JsonValue> all, String name, List<Instance> instances) {
     instances.stream()
         .sorted(Comparator.comparing(one -> text(one.service, "ID")))
-        .forEach(
-            one -> {
-              String id = name + " at " + one.endpoint();
-              all.put(
-                  all.containsKey(id) ? id + " as " + text(one.service, "ID") : id, one.service);
-            });
+        .forEach(one -> {
+          String id = name + " at " + one.endpoint();
+          all.put(all.containsKey(id) ? id + " as " + text(one.service, "ID") : id, one.service);
+        });
   }
 
   private void compareDns(Map<String, List<Instance>> services)

@@ -95,26 +95,24 @@ final class CheckSettings {
    */
   static void excuseDefaults(
       Map<String, JsonValue> theirs, Map<String, JsonValue> ours, Findings findings) {
-    DEFAULT_THRESHOLDS.forEach(
-        (name, usual) -> {
-          List<String> ids = new ArrayList<>();
-          ours.replaceAll(
-              (id, own) -> {
-                if (isSet(theirs.getOrDefault(id, own), name)
-                    || !text(own, name).equals(usual.toString())) {
-                  return own;
-                }
-                ids.add(id);
-                return own.asObject().without(name);
-              });
-          if (!ids.isEmpty()) {
-            findings.step(
-                "check-settings",
-                "%s defaults to 1 in Consul, but to %d in serf-handler: %s"
-                    .formatted(name, usual, Findings.names(ids)),
-                "To act on the first result, set it explicitly in Consul's definition, and repeat --write.");
-          }
-        });
+    DEFAULT_THRESHOLDS.forEach((name, usual) -> {
+      List<String> ids = new ArrayList<>();
+      ours.replaceAll((id, own) -> {
+        if (isSet(theirs.getOrDefault(id, own), name)
+            || !text(own, name).equals(usual.toString())) {
+          return own;
+        }
+        ids.add(id);
+        return own.asObject().without(name);
+      });
+      if (!ids.isEmpty()) {
+        findings.step(
+            "check-settings",
+            "%s defaults to 1 in Consul, but to %d in serf-handler: %s"
+                .formatted(name, usual, Findings.names(ids)),
+            "To act on the first result, set it explicitly in Consul's definition, and repeat --write.");
+      }
+    });
     ours.forEach((id, own) -> reportVerification(id, own, findings));
   }
 }

@@ -7,6 +7,7 @@ import static io.github.serfhandler.app.commands.consul.ConsulJson.items;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.text;
 import static io.github.serfhandler.app.commands.consul.ConsulJson.texts;
 
+import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
@@ -14,8 +15,13 @@ import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.SocketTable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -41,6 +47,9 @@ record ClientSteps(
     if (consul.remoteApi().isPresent()) {
       remoteClients();
     }
+    for (JsonValue service : consul.services().values()) {
+      loopbackAddress(service);
+    }
     permissions();
     watches();
     recursors();
@@ -55,7 +64,7 @@ record ClientSteps(
   /** With ACLs, Consul would reject a random token, which clients send from before the switch. */
   private String tokenStep() {
     return (consul.visibility() == ConsulAgent.Visibility.NO_ACLS ? RANDOM_TOKEN : CONSUL_TOKEN)
-        + "\nEvery client of this machine must then send that token, as in CONSUL_HTTP_TOKEN, except to read the catalog from api.client_networks.";
+        + "\nEvery client of this machine must then send that token, as in CONSUL_HTTP_TOKEN, except to read the catalog from api.client_networks.\nTo let local clients register and read without it, set api.local_without_token: on";
   }
 
   private void identity() throws InterruptedException {
@@ -118,6 +127,33 @@ record ClientSteps(
     }
   }
 
+  /** Consul returns a loopback address as it is, but serf-handler replaces it with the node's. */
+  private void loopbackAddress(JsonValue service) throws IOException {
+    String host = text(service, "Address");
+    int port = Addresses.port(text(service, "Port"));
+    String node = ConsulJson.at(consul.self(), "Member.Addr");
+    if (host.isEmpty()
+        || host.equals(node)
+        || port == 0
+        || !LocalPorts.isLoopback(InetSocketAddress.createUnresolved(host, port))) {
+      return;
+    }
+    List<String> bound = new ArrayList<>();
+    for (String protocol : List.of("tcp", "udp")) {
+      SocketTable.read(SocketTable.LOCAL, protocol, port).stream()
+          .filter(SocketTable.Entry::isListening)
+          .forEach(socket -> bound.add(Addresses.text(socket.address())));
+    }
+    if (Collections.disjoint(bound, List.of(node, "::", node.contains(":") ? "::" : "0.0.0.0"))) {
+      findings.step(
+          !bound.isEmpty(), // A service that is stopped may listen on all addresses later.
+          "loopback",
+          "the service %s has the loopback address %s, but clients will get %s, where nothing listens at port %d"
+              .formatted(text(service, "ID"), host, node, port),
+          "Make it listen on that address too, and restrict access with a firewall. Or give its clients the loopback address directly.");
+    }
+  }
+
   /** Returns the IDs of the selected services that applications have registered. */
   private List<String> registered(Predicate<JsonValue> selection) {
     return consul.services().values().stream()
@@ -136,12 +172,17 @@ record ClientSteps(
           "tokens and policies do not move; without api.token_file, every local user can read keys and register services",
           "To restrict that, set api.token_file, and give that one token to the node's clients. Until the switch, it must also be a valid token of Consul.");
     }
-    if (Listeners.hasToken(settings)) {
+    if (Listeners.hasToken(settings) && settings.value(SettingsTable.API_LOCAL_WITHOUT_TOKEN)) {
+      findings.step(
+          "api-token",
+          "local clients need no token to read keys, or to register at this machine's addresses",
+          "Give the API token to clients that write keys, or run in containers or on other machines.");
+    } else if (Listeners.hasToken(settings)) {
       findings.step(
           !registered(service -> !ConsulAgent.hasForeignAddress(service)).isEmpty(),
           "api-token",
           "this machine has an API token, without which registrations, heartbeats and keys will get status 403",
-          "Give it to all clients before the switch, including the local ones.");
+          "Give it to all clients before the switch, including the local ones, or set api.local_without_token: on");
     } else {
       findings.step(
           "kv-writers",

@@ -128,16 +128,14 @@ record Comparison(
   /** Consul omits the type of some checks, so only the types that both sides know are compared. */
   private Map<String, JsonValue> withCommonTypes(Map<String, JsonValue> checks) {
     Map<String, JsonValue> all = new HashMap<>(checks);
-    all.replaceAll(
-        (id, check) ->
-            text(check, "Type").equals("run")
-                ? check.asObject().with("Type", JsonValue.of("script"))
-                : check);
-    all.replaceAll(
-        (id, check) ->
-            isSet(consul.checks().getOrDefault(id, check), "Type")
-                ? check
-                : check.asObject().without("Type"));
+    all.replaceAll((id, check) ->
+        text(check, "Type").equals("run")
+            ? check.asObject().with("Type", JsonValue.of("script"))
+            : check);
+    all.replaceAll((id, check) ->
+        isSet(consul.checks().getOrDefault(id, check), "Type")
+            ? check
+            : check.asObject().without("Type"));
     return all;
   }
 }

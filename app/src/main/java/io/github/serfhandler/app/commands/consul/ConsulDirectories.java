@@ -51,6 +51,7 @@ final class ConsulDirectories {
    */
   record CheckSource(JsonValue json, @Nullable Path file) {}
 
+  final List<Path> configuration;
   final Map<String, CheckSource> checks = new HashMap<>();
   final Set<String> definedServices = new TreeSet<>();
   final Set<String> registeredServices = new TreeSet<>();
@@ -61,10 +62,28 @@ final class ConsulDirectories {
 
   private final Set<String> secrets = new HashSet<>();
 
-  /** Reads the files; {@code dataDir} is empty for {@code consul agent -dev}. */
-  ConsulDirectories(List<Path> configuration, String dataDir, String token) {
+  /** The value of Consul's {@code -config-format}; empty if the extensions select the format. */
+  private final String format;
+
+  /**
+   * Reads the files; {@code dataDir} is empty for {@code consul agent -dev}.
+   *
+   * @param process the agent, whose command line may have more configuration; null if unknown
+   */
+  ConsulDirectories(
+      List<Path> configuration, @Nullable ConsulProcess process, String dataDir, String token) {
+    this.configuration = configuration;
+    List<String> formats = process == null ? List.of() : process.values("config-format");
+    format = formats.isEmpty() ? "" : formats.get(formats.size() - 1);
     secrets.add(token);
     configuration.forEach(path -> read(path, true, this::addConfiguration));
+    if (process != null) {
+      secrets.addAll(process.values("encrypt"));
+      for (String fragment : process.values("hcl")) {
+        parse("Consul's option -hcl", ".hcl", fragment)
+            .ifPresent(json -> addConfiguration(process.file(), json));
+      }
+    }
     if (!dataDir.isEmpty()) {
       read(
           Path.of(dataDir, "services"),
@@ -95,8 +114,9 @@ final class ConsulDirectories {
     try {
       for (Path file : Files.isRegularFile(path) ? List.of(path) : files(path)) {
         String name = String.valueOf(file.getFileName());
-        if (file.equals(path) || name.matches(isConfiguration ? ".*\\.(json|hcl)" : "[0-9a-f]+")) {
-          parse(file, isConfiguration ? name : name + ".json")
+        String names = format.isEmpty() ? ".*\\.(json|hcl)" : ".*";
+        if (file.equals(path) || name.matches(isConfiguration ? names : "[0-9a-f]+")) {
+          parse(file, !isConfiguration ? ".json" : format.isEmpty() ? name : "." + format)
               .ifPresent(json -> reader.accept(file, json));
         }
       }
@@ -106,18 +126,24 @@ final class ConsulDirectories {
   }
 
   private Optional<JsonValue> parse(Path file, String name) {
-    String prefix = "";
     try {
       if (!Files.isRegularFile(file)) {
         throw new IllegalArgumentException(file + ": is not a regular file");
       }
-      byte[] content = SmallFile.read(file, ConsulFile.MAX_BYTES).getBytes(UTF_8);
-      prefix = file + ": ";
-      JsonValue json = ConsulFile.parse(name, content);
+      return parse(file.toString(), name, SmallFile.read(file, ConsulFile.MAX_BYTES));
+    } catch (IllegalArgumentException e) {
+      errors.add(String.valueOf(e.getMessage()));
+      return Optional.empty();
+    }
+  }
+
+  private Optional<JsonValue> parse(String origin, String name, String content) {
+    try {
+      JsonValue json = ConsulFile.parse(name, content.getBytes(UTF_8));
       collectSecrets(json, false);
       return Optional.of(json);
     } catch (IllegalArgumentException e) {
-      errors.add(prefix + e.getMessage());
+      errors.add(origin + ": " + e.getMessage());
       return Optional.empty();
     }
   }

@@ -57,9 +57,8 @@ final class ConsulEnvironment {
     }
     get("CONSUL_HTTP_AUTH")
         .map(user -> (user.contains(":") ? user : user + ":").getBytes(UTF_8))
-        .ifPresent(
-            user ->
-                headers.put("Authorization", "Basic " + Base64.getEncoder().encodeToString(user)));
+        .ifPresent(user ->
+            headers.put("Authorization", "Basic " + Base64.getEncoder().encodeToString(user)));
     String address = get("CONSUL_HTTP_ADDR").orElse("127.0.0.1:8500");
     if (address.startsWith("unix://")) {
       return new ApiClient(

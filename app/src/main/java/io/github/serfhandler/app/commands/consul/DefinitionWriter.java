@@ -118,27 +118,24 @@ record DefinitionWriter(
       }
     }
     List<LocalService> own = new ServiceDefinitions(configured, kept).services();
-    plan.definitions.forEach(
-        (id, definition) -> {
-          Path file =
-              directory.resolve(
-                  id.isEmpty()
-                      ? "consul.node-checks.json"
-                      : "consul-" + NameRules.legalFor(id) + ".json");
-          String content =
-              definition.with(CHECKSUM, JsonValue.of(definition.sha256())).indented() + "\n";
-          if (kept.containsKey(file.toString())
-              || !new ServiceDefinitions(own, Map.of(file.toString(), content))
-                  .problems()
-                  .isEmpty()) {
-            findings.step(
-                "services",
-                "your own definition of %s stays".formatted(CopyPlan.label(id)),
-                "To copy Consul's instead, remove yours from the settings or from " + directory);
-          } else {
-            contents.put(file, content);
-          }
-        });
+    plan.definitions.forEach((id, definition) -> {
+      Path file =
+          directory.resolve(
+              id.isEmpty()
+                  ? "consul.node-checks.json"
+                  : "consul-" + NameRules.legalFor(id) + ".json");
+      String content =
+          definition.with(CHECKSUM, JsonValue.of(definition.sha256())).indented() + "\n";
+      if (kept.containsKey(file.toString())
+          || !new ServiceDefinitions(own, Map.of(file.toString(), content)).problems().isEmpty()) {
+        findings.step(
+            "services",
+            "your own definition of %s stays".formatted(CopyPlan.label(id)),
+            "To copy Consul's instead, remove yours from the settings or from " + directory);
+      } else {
+        contents.put(file, content);
+      }
+    });
     contents.forEach(
         (file, content) -> kept.put(file.toString(), content.isEmpty() ? "{}" : content));
     List<String> problems = new ServiceDefinitions(configured, kept).problems();

@@ -89,8 +89,7 @@ public final class FromConsulCommand {
     }
 
     ConsulDirectories files =
-        new ConsulDirectories(
-            paths(invocation), text(consul.config(), "DataDir"), environment.token);
+        readFiles(invocation, text(consul.config(), "DataDir"), environment.token);
     String success =
         modes.contains(WRITE)
             ? write(invocation, consul, files, findings)
@@ -106,6 +105,7 @@ public final class FromConsulCommand {
       Invocation invocation, ConsulAgent consul, ConsulDirectories files, Findings findings)
       throws IOException, InterruptedException {
     Settings settings = invocation.settings();
+    findings.ok("files", "these paths were read as Consul's configuration: " + files.configuration);
     PortSwitch portSwitch = new PortSwitch(machine, findings);
     new ClientSteps(consul, files, settings, findings).run();
     portSwitch.assess();
@@ -125,8 +125,17 @@ public final class FromConsulCommand {
     return "Nothing blocks the move. After init or join, " + next(invocation, WRITE);
   }
 
-  private static List<Path> paths(Invocation invocation) {
-    return invocation.value(CONSUL_CONFIG).stream().map(Path::of).toList();
+  /** Reads the configuration that the option names, or else the agent's command line. */
+  private ConsulDirectories readFiles(Invocation invocation, String dataDir, String token) {
+    List<ConsulProcess> agents = ConsulProcess.find(machine, dataDir);
+    ConsulProcess agent = agents.size() == 1 ? agents.get(0) : null;
+    List<Path> paths =
+        agent == null || invocation.given(CONSUL_CONFIG).isPresent()
+            ? invocation.value(CONSUL_CONFIG).stream().map(Path::of).toList()
+            : agent.values("config-dir|config-file").stream()
+                .map(agent.workingDirectory()::resolve)
+                .toList();
+    return new ConsulDirectories(paths, agent, dataDir, token);
   }
 
   /** Names the next command, with the options that it needs too. */
@@ -147,7 +156,7 @@ public final class FromConsulCommand {
     CopyPlan plan = new CopyPlan(consul, files, findings);
     if (files.errors.isEmpty()) {
       Settings settings =
-          new DefinitionWriter(machine, consul, paths(invocation), findings).write(plan);
+          new DefinitionWriter(machine, consul, files.configuration, findings).write(plan);
       findings.ok(
           "settings",
           "the API listens at %s, and DNS at %s"

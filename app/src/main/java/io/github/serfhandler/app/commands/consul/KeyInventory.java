@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
@@ -27,6 +28,9 @@ import java.util.zip.GZIPInputStream;
 final class KeyInventory {
   /** The fields that identify a value are at its beginning. */
   private static final int HEAD_BYTES = 1024;
+
+  /** The size of a recursive read that the daemon serves with its default heap, with a margin. */
+  private static final int MAX_EXPORT_MIB = 28;
 
   /** A program whose keys and values match these regular expressions. */
   private record SessionUser(String topic, String data, String key, String value, String step) {}
@@ -60,11 +64,13 @@ final class KeyInventory {
   static Map<String, JsonValue> ofConsul(ConsulAgent consul, Findings findings)
       throws IOException, InterruptedException {
     Map<SessionUser, List<String>> found = new LinkedHashMap<>();
+    AtomicLong exportBytes = new AtomicLong();
     Map<String, JsonValue> keys =
         read(
             consul.api(),
             "?recurse&stale",
             pair -> {
+              exportBytes.addAndGet(pair.compact().length());
               String name = text(pair, "Key");
               String head = head(text(pair, "Value"));
               for (SessionUser user : SESSION_USERS) {
@@ -80,14 +86,19 @@ final class KeyInventory {
                     "Rename the key.");
               }
             });
-    found.forEach(
-        (user, names) ->
-            findings.blocks(
-                user.topic,
-                "Consul holds %s, which needs sessions: %s"
-                    .formatted(user.data, Findings.names(names)),
-                user.step
-                    + "\nThen save a snapshot of Consul, and delete the program's keys, so that they are not imported."));
+    long mib = exportBytes.get() >> 20;
+    if (mib >= MAX_EXPORT_MIB) {
+      findings.step(
+          "keys",
+          "their export has " + mib + " MiB, which is too large for the daemon's default heap",
+          "For a rollback or a recursive read, give it SERF_HANDLER_HEAP=" + mib * 10 + "m.");
+    }
+    found.forEach((user, names) ->
+        findings.blocks(
+            user.topic,
+            "Consul holds %s, which needs sessions: %s".formatted(user.data, Findings.names(names)),
+            user.step
+                + "\nThen save a snapshot of Consul, and delete the program's keys, so that they are not imported."));
     return keys;
   }
 

@@ -49,15 +49,14 @@ record Listeners(ConsulAgent consul, Settings settings) {
     if (dns.size() > 1) {
       all.put(SettingsTable.DNS_BRIDGE, settings.get(SettingsTable.DNS_BRIDGE).orElse(dns.get(1)));
     }
-    all.replaceAll(
-        (setting, address) -> {
-          InetSocketAddress kept =
-              settings
-                  .get(setting)
-                  .filter(own -> own.getPort() == address.getPort() && isCopied())
-                  .orElse(address);
-          return new InetSocketAddress(kept.getHostString(), kept.getPort());
-        });
+    all.replaceAll((setting, address) -> {
+      InetSocketAddress kept =
+          settings
+              .get(setting)
+              .filter(own -> own.getPort() == address.getPort() && isCopied())
+              .orElse(address);
+      return new InetSocketAddress(kept.getHostString(), kept.getPort());
+    });
     return all;
   }
 
@@ -86,14 +85,13 @@ record Listeners(ConsulAgent consul, Settings settings) {
   /** Reports the new addresses, and those of Consul that nothing would serve. */
   void report(Findings findings) {
     chosen()
-        .forEach(
-            (setting, address) ->
-                findings.ok(
-                    "addresses",
-                    "with the current settings, the switch sets "
-                        + setting.key()
-                        + ": "
-                        + Addresses.text(address)));
+        .forEach((setting, address) ->
+            findings.ok(
+                "addresses",
+                "with the current settings, the switch sets "
+                    + setting.key()
+                    + ": "
+                    + Addresses.text(address)));
     InetSocketAddress api = chosen().get(SettingsTable.API_LISTEN);
     List<InetSocketAddress> theirs = consul.listeners("HTTPAddrs", "HTTPSAddrs");
     if (api != null

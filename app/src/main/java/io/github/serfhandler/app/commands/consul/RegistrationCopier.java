@@ -189,9 +189,8 @@ final class RegistrationCopier {
       boolean hasMoved = plan.registrations.containsKey(id) && !isCopy(own);
       theirs.stream()
           .filter(check -> !hasMoved || !text(check, "Status").equals("critical"))
-          .forEach(
-              check ->
-                  copyTtl(check, checks.getOrDefault(text(check, "CheckID"), JsonObject.EMPTY)));
+          .forEach(check ->
+              copyTtl(check, checks.getOrDefault(text(check, "CheckID"), JsonObject.EMPTY)));
     }
   }
 

@@ -45,10 +45,9 @@ record ScriptPermissions(ConsulAgent consul, Findings findings) {
           "script-owners",
           "other users than root can change the check " + id,
           command(untrusted)
-              .map(
-                  command ->
-                      "Review the check. Then give its files to root; Consul can still read them:\n$ "
-                          + command)
+              .map(command ->
+                  "Review the check. Then give its files to root; Consul can still read them:\n$ "
+                      + command)
               .orElse(
                   "Review the check. Then move its definition and its program to directories that only root can change, such as /etc/consul.d and /usr/local/bin."));
       throw new IllegalArgumentException(

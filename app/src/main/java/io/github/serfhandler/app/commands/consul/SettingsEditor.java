@@ -160,11 +160,10 @@ final class SettingsEditor {
             .filter(one -> !taken.contains(Integer.toString(one)))
             .filter(one -> LocalPorts.isFree(new InetSocketAddress(loopback, one)))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new FailedException(
-                        "port %d and those after it are in use; set %s to a free port"
-                            .formatted(first, setting.key())));
+            .orElseThrow(() ->
+                new FailedException(
+                    "port %d and those after it are in use; set %s to a free port"
+                        .formatted(first, setting.key())));
     set(setting, "127.0.0.1:" + port);
   }
 

@@ -84,9 +84,8 @@ public final class HistoryCommand {
     from.ifPresent(text -> TypedTime.requireQuoted("--since", text, invocation.arguments()));
     to.ifPresent(text -> TypedTime.requireQuoted("--until", text, invocation.arguments()));
     long since =
-        from.map(
-                text ->
-                    TypedTime.parse("--since", text, now, OptionalLong.empty(), /* isEnd= */ false))
+        from.map(text ->
+                TypedTime.parse("--since", text, now, OptionalLong.empty(), /* isEnd= */ false))
             .orElse(0L);
     // In "--since 3d --until 03:10", the end is the last such time.
     boolean isNear =

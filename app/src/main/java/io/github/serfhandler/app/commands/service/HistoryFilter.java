@@ -32,12 +32,14 @@ final class HistoryFilter implements Predicate<Change> {
   @Override
   public boolean test(Change one) {
     boolean matches = name.isEmpty() || isNamed(one) || (node.isEmpty() && one.node().equals(name));
-    hasMatched |= matches;
+    // The subject of a change set is its product, and any key of it may have changed.
+    boolean isSet = one.kind() == Kind.CONFIG && product.equals(one.subject() + "/");
+    hasMatched |= matches || isSet;
     return matches
         || switch (one.kind()) {
           case AGENT, GUARD -> true;
           case FILE -> one.instance().equals(ChangeRecorder.RELOAD_FAILED);
-          case CONFIG, ROLLOUT -> one.subject().startsWith(product);
+          case CONFIG, ROLLOUT -> isSet || one.subject().startsWith(product);
           case JOINED, FAILED, LEFT -> !node.isEmpty() && one.node().equals(node);
           default -> one.subject().equals("serf_unavailable");
         };

@@ -192,13 +192,12 @@ public final class TagsCommands {
     JsonObject.Builder tags = JsonObject.builder();
     kept.with(ServiceTags.SVC, String.join(",", kept.entries(ServiceTags.SVC)))
         .all()
-        .forEach(
-            (tag, value) -> {
-              if (!Set.of(ServiceTags.DOWN, ServiceTags.STARTING, Node.RECORD, Publisher.PEER_TAG)
-                  .contains(tag)) {
-                tags.put(tag, value);
-              }
-            });
+        .forEach((tag, value) -> {
+          if (!Set.of(ServiceTags.DOWN, ServiceTags.STARTING, Node.RECORD, Publisher.PEER_TAG)
+              .contains(tag)) {
+            tags.put(tag, value);
+          }
+        });
     invocation.note(
         "This change is lost when the Serf agent restarts, unless it runs with"
             + " -tags-file. To make the change permanent, add this to the Serf agent's"

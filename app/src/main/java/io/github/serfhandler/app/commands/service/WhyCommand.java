@@ -182,13 +182,12 @@ public final class WhyCommand {
             : snapshot.defaultProduct().filter(one -> products.isEmpty() || products.contains(one));
     return product
         .map(one -> one + "/" + typed)
-        .orElseThrow(
-            () ->
-                new UsageException(
-                    "cannot determine the product; specify it, as in "
-                        + (products.isEmpty() ? "PRODUCT" : products.iterator().next())
-                        + "/"
-                        + SafeText.escape(typed)));
+        .orElseThrow(() ->
+            new UsageException(
+                "cannot determine the product; specify it, as in "
+                    + (products.isEmpty() ? "PRODUCT" : products.iterator().next())
+                    + "/"
+                    + SafeText.escape(typed)));
   }
 
   /** An instance that a node announces. */
@@ -361,12 +360,8 @@ public final class WhyCommand {
   private Map<Instance, String> connectionErrors(List<Instance> instances) {
     Map<Instance, InetSocketAddress> endpoints = new HashMap<>();
     instances.stream()
-        .filter(
-            one ->
-                snapshot
-                    .node(one.node())
-                    .filter(node -> node.allowsTcpProbe(one.source()))
-                    .isPresent())
+        .filter(one ->
+            snapshot.node(one.node()).filter(node -> node.allowsTcpProbe(one.source())).isPresent())
         .limit(MAX_CONNECTIONS)
         .forEach(one -> endpoints.put(one, one.endpoint()));
     return ConnectProbe.failures(endpoints, CONNECT_TIMEOUT);
@@ -376,10 +371,9 @@ public final class WhyCommand {
     return allProblems().stream()
         .filter(one -> one.about().equals(service))
         // A full response has no room for the codes of its last problems.
-        .filter(
-            one ->
-                one.code().isIndependentOfRotation()
-                    || (one.code() == ProblemCode.OTHER && one.kind() == Problem.Kind.SERVICE))
+        .filter(one ->
+            one.code().isIndependentOfRotation()
+                || (one.code() == ProblemCode.OTHER && one.kind() == Problem.Kind.SERVICE))
         .toList();
   }
 
@@ -394,9 +388,8 @@ public final class WhyCommand {
     List<Problem> problems =
         users.stream()
             .filter(use -> !use.node().equals(snapshot.self()))
-            .filter(
-                use ->
-                    node.isPresent() ? use.unreached().containsKey(node.get()) : !use.reachesAll())
+            .filter(use ->
+                node.isPresent() ? use.unreached().containsKey(node.get()) : !use.reachesAll())
             .map(use -> use.problem(users))
             .toList();
     List<String> lines = new ArrayList<>(CatalogCommands.lines(problems));
@@ -440,19 +433,18 @@ public final class WhyCommand {
     for (WhyInstance one : instances) {
       byFault.computeIfAbsent(one.faults(), same -> new ArrayList<>()).add(one);
     }
-    byFault.forEach(
-        (faults, same) -> {
-          String names = NodeReasons.names(same.stream().map(WhyInstance::title).toList());
-          invocation.print("");
-          if (faults.isEmpty()) {
-            invocation.print("in rotation: " + names);
-            same.get(0).steps().stream()
-                .filter(step -> step.subject().equals(WhySelection.ZONE))
-                .forEach(step -> invocation.print("  ok    " + step.text()));
-          } else {
-            explain(names, same);
-          }
-        });
+    byFault.forEach((faults, same) -> {
+      String names = NodeReasons.names(same.stream().map(WhyInstance::title).toList());
+      invocation.print("");
+      if (faults.isEmpty()) {
+        invocation.print("in rotation: " + names);
+        same.get(0).steps().stream()
+            .filter(step -> step.subject().equals(WhySelection.ZONE))
+            .forEach(step -> invocation.print("  ok    " + step.text()));
+      } else {
+        explain(names, same);
+      }
+    });
   }
 
   /** Prints the verdict, the steps and the remedy for instances that have the same faults. */

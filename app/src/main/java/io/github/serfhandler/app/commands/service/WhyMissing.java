@@ -163,10 +163,8 @@ record WhyMissing(
    */
   private static String reason(DownReasons answers, String node, String service) {
     return answers.byNode().getOrDefault(node, Map.of()).entrySet().stream()
-        .filter(
-            one ->
-                one.getKey().equals(service)
-                    || ServiceTags.withoutPort(one.getKey()).equals(service))
+        .filter(one ->
+            one.getKey().equals(service) || ServiceTags.withoutPort(one.getKey()).equals(service))
         .map(one -> one.getValue().text())
         .findFirst()
         .orElse("");

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.haproxy.Bind;
+import io.github.serfhandler.haproxy.HaproxyArguments;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -112,11 +112,16 @@ final class HaproxyBinds {
    * Fails if one of the user's HAProxy files has the same port or backend name. HAProxy may accept
    * both, and then divides the connections between two frontends or updates the wrong backend.
    */
-  static void requireNotConfigured(Bind bind, Machine machine, List<String> files)
+  static void requireNotConfigured(Bind bind, Machine machine, List<String> configuration)
       throws IOException {
+    List<String> files =
+        configuration.stream()
+            .filter(path -> path.startsWith("/"))
+            .flatMap(path -> HaproxyArguments.filesAt(machine.path(path)).stream())
+            .map(file -> "/" + machine.root().relativize(file))
+            .toList();
     for (String file : files) {
-      boolean isFile = file.startsWith("/") && Files.isRegularFile(machine.path(file));
-      String text = isFile ? machine.read(file).orElse("") : "";
+      String text = machine.read(file).orElse("");
       String backend = "backend " + bind.service().joined();
       if (text.lines().anyMatch(line -> line.strip().replaceAll("\\s+", " ").equals(backend))) {
         throw new FailedException(

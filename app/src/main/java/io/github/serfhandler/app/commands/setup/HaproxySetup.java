@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.AccessRestrictions;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.SystemFile;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Makes HAProxy load a file that serf-handler generates, without editing any file of the user. Used
@@ -124,7 +126,8 @@ final class HaproxySetup {
       HaproxyProtocols protocols,
       Snapshot snapshot,
       boolean isDryRun,
-      Consumer<String> output)
+      Consumer<String> output,
+      Consumer<String> warnings)
       throws IOException, InterruptedException {
     HaproxySettings haproxy = settings(binds, protocols);
     Utf8Buffer text = new Utf8Buffer();
@@ -139,6 +142,11 @@ final class HaproxySetup {
       }
     }
     check(generated);
+    // SELinux may keep HAProxy from starting, so the advice precedes the changes.
+    AccessRestrictions restrictions = new AccessRestrictions(machine);
+    Stream.of(restrictions.selinux(), restrictions.firewalld(binds, List.of()))
+        .flatMap(Optional::stream)
+        .forEach(one -> warnings.accept(one.text() + "; " + one.remedy()));
     if (!binds.containsAll(earlierBinds)) {
       output.accept(
           "%sreplace the binds %s with %s"
@@ -301,11 +309,9 @@ final class HaproxySetup {
   private static String servicesField(HaproxySettings haproxy) {
     StringBuilder text = new StringBuilder(haproxy.services().isEmpty() ? "" : "\n    services:");
     new TreeMap<>(haproxy.services())
-        .forEach(
-            (name, own) ->
-                text.append(
-                    "\n      '%s': {protocol: %s}"
-                        .formatted(name, own.mode().orElseThrow().word())));
+        .forEach((name, own) ->
+            text.append(
+                "\n      '%s': {protocol: %s}".formatted(name, own.mode().orElseThrow().word())));
     return text.toString();
   }
 

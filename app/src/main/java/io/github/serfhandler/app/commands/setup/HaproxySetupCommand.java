@@ -58,7 +58,8 @@ public final class HaproxySetupCommand {
     HaproxyBinds.warnings(binds, snapshot).forEach(invocation::warn);
 
     boolean isDryRun = invocation.value(DRY_RUN);
-    boolean hasChanged = setup.run(binds, protocols, snapshot, isDryRun, invocation::progress);
+    boolean hasChanged =
+        setup.run(binds, protocols, snapshot, isDryRun, invocation::progress, invocation::warn);
     if (!hasChanged) {
       invocation.print("nothing to change");
     } else if (!isDryRun) {

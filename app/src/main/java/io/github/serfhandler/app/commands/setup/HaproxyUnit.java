@@ -3,14 +3,15 @@ package io.github.serfhandler.app.commands.setup;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.SystemFile;
+import io.github.serfhandler.haproxy.HaproxyArguments;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /**
  * The systemd unit of HAProxy, as the distribution and the user have defined it. Immutable.
@@ -26,9 +27,10 @@ final class HaproxyUnit {
   /** Sorts after the user's drop-ins, such as {@code override.conf}, whose commands it repeats. */
   static final String DROP_IN = "/etc/systemd/system/haproxy.service.d/zz-serf-handler.conf";
 
+  private static final String MASTER_SOCKET = " -S /run/haproxy-master.sock,mode,600";
   private static final List<String> COMMANDS = List.of("ExecStartPre", "ExecStart", "ExecReload");
   private static final Pattern LOADS_FILES =
-      Pattern.compile("\\S*haproxy[^/\\s]*\\s(.*\\s)?-f\\s.*");
+      Pattern.compile("\\S*haproxy[^/\\s]*\\s(.*\\s)?-[f-]\\s.*");
   private static final Pattern ASSIGNMENT = Pattern.compile("\\s*(\\w+)\\s*=(.*)");
   private static final Pattern WORD = Pattern.compile("(?:\"[^\"]*+\"|'[^']*+'|[^\\s\"']++)++");
   private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'");
@@ -73,16 +75,12 @@ final class HaproxyUnit {
 
   /** Returns the files and directories that HAProxy loads. */
   List<String> configuration() {
-    List<String> argv = startCommand();
-    return IntStream.range(1, argv.size())
-        .filter(i -> argv.get(i - 1).equals("-f"))
-        .mapToObj(argv::get)
-        .toList();
+    return startCommand().configuration().stream().map(Path::toString).toList();
   }
 
   /** Returns the command that validates HAProxy's configuration together with another file. */
   List<String> checkCommand(String file) {
-    List<String> argv = new ArrayList<>(startCommand());
+    List<String> argv = new ArrayList<>(startCommand().words());
     argv.addAll(List.of("-c", "-f", file));
     return argv;
   }
@@ -100,27 +98,38 @@ final class HaproxyUnit {
       if (all(key).stream().anyMatch(LOADS_FILES.asMatchPredicate())) {
         text.append(key).append("=\n");
         for (String command : all(key)) {
-          text.append(key).append('=').append(command);
-          if (key.equals("ExecStart") && lacksMasterSocket()) {
-            text.append(" -S /run/haproxy-master.sock,mode,600");
-          }
-          text.append(LOADS_FILES.matcher(command).matches() ? " -f " + file + "\n" : "\n");
+          String options = key.equals("ExecStart") && lacksMasterSocket() ? MASTER_SOCKET : "";
+          text.append(key).append('=').append(extend(command, options, file)).append('\n');
         }
       }
     }
     return SystemFile.of(DROP_IN, text.toString());
   }
 
+  private String extend(String command, String options, String file) {
+    if (!LOADS_FILES.matcher(command).matches()) {
+      return command;
+    }
+    // After "--", HAProxy treats every argument as a file.
+    return expand(command).contains("--")
+        ? command.replaceFirst("\\s", options + " ") + " " + file
+        : command + options + " -f " + file;
+  }
+
   /** The master socket reaches the old processes after a reload. Debian's unit already has one. */
   private boolean lacksMasterSocket() {
-    List<String> argv = startCommand();
+    List<String> argv = startCommand().words();
     return !argv.contains("-S") && (argv.contains("-Ws") || argv.contains("-W"));
   }
 
-  /** Expands {@code ExecStart} as described in systemd.service(5). */
-  private List<String> startCommand() {
+  private HaproxyArguments startCommand() {
+    return new HaproxyArguments(expand(all("ExecStart").get(0)));
+  }
+
+  /** Expands a command as described in systemd.service(5). */
+  private List<String> expand(String command) {
     List<String> argv = new ArrayList<>();
-    for (String word : words(all("ExecStart").get(0).replaceFirst("^[-+!]+", ""))) {
+    for (String word : words(command.replaceFirst("^[-+!]+", ""))) {
       if (word.matches("\\$\\w+")) {
         argv.addAll(words(variable(word.substring(1))));
       } else {

@@ -37,6 +37,7 @@ public final class InitCommand {
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
             SetupOptions.ZONE,
+            SetupOptions.ROLE,
             SetupOptions.TRUST,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN);
@@ -54,6 +55,7 @@ public final class InitCommand {
     List<String> products = options.requiredProducts();
     String name = node.nameToSave(options.name());
     String zone = options.zone();
+    String role = options.role();
     long clusterId =
         node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
     Optional<SigningPolicy> signing = options.signing(clusterId, Optional.empty(), node.settings());
@@ -75,6 +77,7 @@ public final class InitCommand {
             name,
             products,
             zone,
+            role,
             options.isEphemeral(),
             signing,
             node.setup().map(NodeSetup::hosts).orElse(List.of()),

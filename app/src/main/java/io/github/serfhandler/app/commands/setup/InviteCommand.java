@@ -63,11 +63,10 @@ public final class InviteCommand {
     Path setupFile = keyringFile.resolveSibling(NodeSetup.FILE);
     NodeSetup setup =
         NodeSetup.read(setupFile)
-            .orElseThrow(
-                () ->
-                    new FailedException(
-                        "cannot create a token: %s is missing; run this command on another node"
-                            .formatted(setupFile)));
+            .orElseThrow(() ->
+                new FailedException(
+                    "cannot create a token: %s is missing; run this command on another node"
+                        .formatted(setupFile)));
     Optional<String> conflict = setup.signingConflict(invocation.settings());
     if (conflict.isPresent()) {
       throw new FailedException("cannot create a token: " + conflict.get());
@@ -102,11 +101,10 @@ public final class InviteCommand {
   static Path keyringFile(Settings settings, String operation) {
     return settings
         .get(SettingsTable.KEYRING_FILE)
-        .orElseThrow(
-            () ->
-                new FailedException(
-                    "cannot %s: this machine was not set up with init or join; if you configured Serf yourself, see \"Use an existing Serf cluster\" in the manual, and otherwise run: serf-handler init"
-                        .formatted(operation)));
+        .orElseThrow(() ->
+            new FailedException(
+                "cannot %s: this machine was not set up with init or join; if you configured Serf yourself, see \"Use an existing Serf cluster\" in the manual, and otherwise run: serf-handler init"
+                    .formatted(operation)));
   }
 
   /**
@@ -115,10 +113,9 @@ public final class InviteCommand {
   private static Optional<String> exclusion(Settings settings, SerfClient client) {
     return NodeInspector.identity(settings)
         .flatMap(saved -> saved.original(client.stats().agentName()))
-        .map(
-            original ->
-                "this machine stays out of the cluster, because the one at %s has the same node name; run the command on a member, or rename this machine: serf-handler join --name NAME"
-                    .formatted(Addresses.text(original.getAddress())));
+        .map(original ->
+            "this machine stays out of the cluster, because the one at %s has the same node name; run the command on a member, or rename this machine: serf-handler join --name NAME"
+                .formatted(Addresses.text(original.getAddress())));
   }
 
   /** Fails on a clone, which would take all members for unavailable. */

@@ -18,9 +18,9 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.StoredSignatures;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.files.StoreException;
@@ -110,7 +110,7 @@ record NodeChange(
       return;
     }
     try {
-      Replica replica = Factories.replica(service.settings(), service.configStore());
+      LocalReplica replica = Factories.replica(service.settings(), service.configStore());
       replica.share(replica.store().products());
       List<Key> keys = new StoredSignatures(replica).losingTrust(Trust.of(next));
       if (!keys.isEmpty()) {

@@ -108,11 +108,10 @@ public final class RemoveCommand {
               .formatted(isolation.get()));
     }
     // Released versions remove a single node in any case, and scripts may rely on that.
-    isolation.ifPresent(
-        evidence ->
-            invocation.warn(
-                "this node may be the isolated one: %s; if the other side removes this node too, reconnect them with: serf-handler join ADDRESS"
-                    .formatted(evidence)));
+    isolation.ifPresent(evidence ->
+        invocation.warn(
+            "this node may be the isolated one: %s; if the other side removes this node too, reconnect them with: serf-handler join ADDRESS"
+                .formatted(evidence)));
     warnOfLastCopies(names);
     if (invocation.value(SetupOptions.DRY_RUN)) {
       invocation.print("This was a dry run; no node was removed.");

@@ -18,7 +18,7 @@ import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.app.setup.PendingJoin;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.membership.JoinHost;
 import io.github.serfhandler.membership.SigningPolicy;
@@ -61,6 +61,12 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
           null,
           "zone of this node, such as its site; an empty value removes it");
 
+  static final Setting<List<String>> ROLE =
+      Setting.option(
+          "--role",
+          ValueTypes.texts("NAME", ":,"),
+          null,
+          "role for handlers; may be repeated; an empty value removes all");
   static final Setting<Boolean> EPHEMERAL =
       Setting.ofSwitch("--ephemeral", "for a machine that is replaced instead of repaired");
 
@@ -93,7 +99,17 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
   /** The options of {@code join} that apply only to the setup of a machine. */
   static final List<Setting<?>> ALL =
       List.of(
-          SEED, PRODUCT, ADVERTISE, NAME, ZONE, EPHEMERAL, NO_EPHEMERAL, TRUST, DOCKER, DRY_RUN);
+          SEED,
+          PRODUCT,
+          ADVERTISE,
+          NAME,
+          ZONE,
+          ROLE,
+          EPHEMERAL,
+          NO_EPHEMERAL,
+          TRUST,
+          DOCKER,
+          DRY_RUN);
 
   /** Half of the 512 bytes that Serf allows for all tags of a node. */
   private static final int MAX_PRODUCTS_LENGTH = 256;
@@ -115,10 +131,9 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
 
   List<String> requiredProducts() {
     return products()
-        .orElseThrow(
-            () ->
-                new UsageException(
-                    "--product is missing; a product is a namespace for services, for example: --product shop"));
+        .orElseThrow(() ->
+            new UsageException(
+                "--product is missing; a product is a namespace for services, for example: --product shop"));
   }
 
   /** Returns the node name; an empty string for the host name. */
@@ -142,13 +157,21 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     return given.or(() -> earlier.map(NodeSetup::zone)).orElse("");
   }
 
+  /** Returns the value of the tag {@code role}; an empty string for none. */
+  String role() {
+    return invocation
+        .given(ROLE)
+        .map(roles -> String.join(",", roles))
+        .map(given -> UsageException.parse("--role: ", () -> NodeSetup.roleTag(given)))
+        .or(() -> earlier.map(NodeSetup::role))
+        .orElse("");
+  }
+
   List<JoinHost> seeds() {
     return invocation
         .given(SEED)
-        .map(
-            all ->
-                UsageException.parse(
-                    "--seed: ", () -> all.stream().map(JoinHost::parseSeed).toList()))
+        .map(all ->
+            UsageException.parse("--seed: ", () -> all.stream().map(JoinHost::parseSeed).toList()))
         .orElse(earlier.map(NodeSetup::seeds).orElse(List.of()));
   }
 
@@ -219,12 +242,11 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
         !keys.isEmpty() && NodeFiles.isDropIn(settings.origin(SettingsTable.CONFIG_TRUSTED));
     return earlier
         .flatMap(NodeSetup::signing)
-        .or(
-            () ->
-                settings
-                    .get(SettingsTable.CONFIG_FLEET)
-                    .filter(any -> isInDropIn)
-                    .map(name -> new SigningPolicy(keys, name)));
+        .or(() ->
+            settings
+                .get(SettingsTable.CONFIG_FLEET)
+                .filter(any -> isInDropIn)
+                .map(name -> new SigningPolicy(keys, name)));
   }
 
   private static SigningPolicy parseTrust(List<String> keys, String clusterName) {
@@ -272,6 +294,7 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
         node.nameToSave(name()),
         requiredProducts(),
         zone(),
+        role(),
         isEphemeral(),
         signing(clusterId, Optional.empty(), node.settings()),
         same.map(NodeSetup::hosts).orElse(List.of()),
@@ -282,6 +305,7 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
   static String describe(NodeSetup setup) {
     return String.join(", ", setup.products())
         + (setup.zone().isEmpty() ? "" : " (zone " + setup.zone() + ")")
+        + (setup.role().isEmpty() ? "" : " (role " + setup.role() + ")")
         + (setup.isEphemeral() ? " (ephemeral)" : "");
   }
 
@@ -291,22 +315,20 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
         earlier.flatMap(setup -> NodeAddress.resolve(setup.advertise(), interfaces, settings));
     return invocation
         .given(ADVERTISE)
-        .map(
-            given ->
-                kept.filter(one -> one.address().device().equals(given))
-                    .map(one -> new AddressChoice(given, /* isAutomatic= */ false, one.last()))
-                    .orElseGet(() -> AddressChoice.named(given, interfaces)))
+        .map(given ->
+            kept.filter(one -> one.address().device().equals(given))
+                .map(one -> new AddressChoice(given, /* isAutomatic= */ false, one.last()))
+                .orElseGet(() -> AddressChoice.named(given, interfaces)))
         .or(() -> kept);
   }
 
   /** Returns the address of a member, which moves to another network only on request. */
   AddressChoice memberAddress(NetworkInterfaces interfaces, Settings settings) {
     return advertise(interfaces, settings)
-        .orElseThrow(
-            () ->
-                new FailedException(
-                    "%s; it has %s; choose one with --advertise"
-                        .formatted(earlier.orElseThrow().advertise().missing(), interfaces)));
+        .orElseThrow(() ->
+            new FailedException(
+                "%s; it has %s; choose one with --advertise"
+                    .formatted(earlier.orElseThrow().advertise().missing(), interfaces)));
   }
 
   /**
@@ -325,7 +347,7 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
               .formatted(credential));
     }
     Settings settings = node.settings();
-    ConfigStore store = invocation.with(settings).configStore();
+    LocalStore store = invocation.with(settings).configStore();
     List<String> stored =
         store.products().stream().filter(product -> !store.names(product).isEmpty()).toList();
     if ((!node.isMember() || node.isWaiting()) && !stored.isEmpty()) {

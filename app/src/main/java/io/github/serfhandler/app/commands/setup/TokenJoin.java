@@ -80,6 +80,7 @@ final class TokenJoin {
     }
     String name = node.nameToSave(options.name());
     String zone = options.zone();
+    String role = options.role();
     boolean isEphemeral = options.isEphemeral();
     Optional<SigningPolicy> signing =
         options.signing(token.clusterId(), token.signing(), node.settings());
@@ -93,15 +94,13 @@ final class TokenJoin {
     InetSocketAddress contact = handover.map(Handover::serfPort).orElse(token.members().get(0));
     AddressChoice advertise =
         chosen
-            .or(
-                () ->
-                    NetworkInterfaces.routeTo(contact)
-                        .map(source -> AddressChoice.ofRoute(source, interfaces)))
-            .orElseThrow(
-                () ->
-                    new FailedException(
-                        "this machine has no route to the member at %s; connect it to that network, or choose an address with --advertise"
-                            .formatted(host(contact))));
+            .or(() ->
+                NetworkInterfaces.routeTo(contact)
+                    .map(source -> AddressChoice.ofRoute(source, interfaces)))
+            .orElseThrow(() ->
+                new FailedException(
+                    "this machine has no route to the member at %s; connect it to that network, or choose an address with --advertise"
+                        .formatted(host(contact))));
     if (handover.isPresent()) {
       MemberChecks checks = new MemberChecks(node, keyring);
       handover
@@ -123,6 +122,7 @@ final class TokenJoin {
             name,
             products,
             zone,
+            role,
             isEphemeral,
             signing,
             token.hosts().isEmpty()
@@ -134,13 +134,11 @@ final class TokenJoin {
     Optional<Transaction.Work> connect =
         handover
             .filter(one -> interfaces.find(one.serfPort().getAddress()).isEmpty())
-            .map(
-                member ->
-                    transaction ->
-                        transaction.change(
-                            "join %s at %s"
-                                .formatted(member.member().name(), host(member.serfPort())),
-                            () -> connect(member)));
+            .map(member ->
+                transaction ->
+                    transaction.change(
+                        "join %s at %s".formatted(member.member().name(), host(member.serfPort())),
+                        () -> connect(member)));
     if (change.apply(setup, keyring, connect)) {
       change.printMembership(setup);
       options.printNextSteps(machine);

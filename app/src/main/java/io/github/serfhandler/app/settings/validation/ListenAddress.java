@@ -65,12 +65,11 @@ public final class ListenAddress {
       settings
           .get(setting)
           .flatMap(address -> problem(setting, address))
-          .ifPresent(
-              problem ->
-                  found.add(
-                      "%s: %s: %s: %s"
-                          .formatted(
-                              settings.origin(setting), setting, settings.text(setting), problem)));
+          .ifPresent(problem ->
+              found.add(
+                  "%s: %s: %s: %s"
+                      .formatted(
+                          settings.origin(setting), setting, settings.text(setting), problem)));
     }
     return found;
   }

@@ -240,6 +240,9 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     settings
         .value(SettingsTable.HANDLERS_JARS)
         .forEach(path -> add(all, SettingsTable.HANDLERS_JARS, path, Use.READ));
+    settings
+        .get(SettingsTable.HANDLERS_DIR)
+        .ifPresent(path -> add(all, SettingsTable.HANDLERS_DIR, path, Use.READ));
     return compare(settings, all);
   }
 

@@ -44,6 +44,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
     List<String> warnings = new ArrayList<>(paths.warnings());
     warnings.addAll(settings.warnings());
     warnings.addAll(UnusedSettings.of(settings));
+    warnings.addAll(MisreadInput.of(settings));
     unreadable(settings, warnings);
     UnusableKeys.review(settings, failures, warnings);
     return new SettingsReview(paths.faults(), failures, warnings);

@@ -41,14 +41,13 @@ public final class UnusableKeys {
       }
     }
     return keys.stream()
-        .map(
-            key ->
-                Problem.warning(
-                        ProblemCode.TRUSTED_KEY_INVALID,
-                        "the trusted key " + key.name() + " is invalid")
-                    .because("it is not an Ed25519 public key, so it cannot verify any signature")
-                    .fix(
-                        "correct config.trusted, or give all valid keys to: serf-handler join --trust KEY"))
+        .map(key ->
+            Problem.warning(
+                    ProblemCode.TRUSTED_KEY_INVALID,
+                    "the trusted key " + key.name() + " is invalid")
+                .because("it is not an Ed25519 public key, so it cannot verify any signature")
+                .fix(
+                    "correct config.trusted, or give all valid keys to: serf-handler join --trust KEY"))
         .toList();
   }
 

@@ -26,6 +26,14 @@ public final class UnusedSettings {
   private static final List<Need> NEEDS =
       List.of(
           new Need(
+              List.of(SettingsTable.PREFER_ZONE_MINIMUM),
+              List.of(SettingsTable.PREFER_ZONE),
+              "no service prefers a zone"),
+          new Need(
+              List.of(SettingsTable.DOCKER_CONTAINER_ADDRESSES),
+              List.of(SettingsTable.DOCKER_SOCKET),
+              "containers are not discovered"),
+          new Need(
               List.of(SettingsTable.WATCH_VERIFY),
               List.of(SettingsTable.WATCH_ROLLING),
               "watch.rolling is not set"),

@@ -136,15 +136,14 @@ class NetworkServicesTest {
       int port = FreePort.find();
       AtomicBoolean done = new AtomicBoolean();
       Future<Integer> follower =
-          CompletableFuture.supplyAsync(
-              () -> {
-                int count = 0;
-                while (!done.get()) {
-                  services.read(Snapshot.of(View.EMPTY));
-                  count++;
-                }
-                return count;
-              });
+          CompletableFuture.supplyAsync(() -> {
+            int count = 0;
+            while (!done.get()) {
+              services.read(Snapshot.of(View.EMPTY));
+              count++;
+            }
+            return count;
+          });
       for (int i = 0; i < 5; i++) {
         services.apply(listen(port, "shop"));
         await().until(() -> isOpen(port));
@@ -168,11 +167,10 @@ class NetworkServicesTest {
       }
       await()
           .pollInSameThread()
-          .untilAsserted(
-              () -> {
-                assertThat(threads).containsAll(Thread.getAllStackTraces().keySet());
-                assertThat(openFiles()).isLessThanOrEqualTo(files);
-              });
+          .untilAsserted(() -> {
+            assertThat(threads).containsAll(Thread.getAllStackTraces().keySet());
+            assertThat(openFiles()).isLessThanOrEqualTo(files);
+          });
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FieldEditTest {
   private static final JsonObject CONTENT =
@@ -79,6 +80,12 @@ class FieldEditTest {
         "hosts+=07        | hosts                    | ['db1','db2','07']",
         "spring.url=b     | spring.url               | 'b'",
         "spring.on=false  | spring                   | {'on':false}",
+        // Missing parents.
+        "new.max=10       | new                      | {'max':10}",
+        "new.a.'b.c'=x    | new                      | {'a':{'b.c':'x'}}",
+        "pool.idle.max=1  | pool                     | {'idle':{'max':1},'max':5}",
+        "hosts.2.name=a   | hosts                    | ['db1','db2',{'name':'a'}]",
+        // Names with dots.
         "'a.b'=1          | a.b                      | 1",
         "pool.'a.b'=1     | pool                     | {'a.b':1,'max':5}",
       })
@@ -111,7 +118,12 @@ class FieldEditTest {
         "new=[a,b]        | the value looks like JSON but is invalid (line 1, column 2",
         "hosts=[a,b]      | the value looks like JSON but is invalid (line 1, column 2",
         "port:=x          | port: invalid JSON",
-        "pol.max=10       | there is no object pol; did you mean pool",
+        "new.0=a          | there is no array or object new; to create it, write 'new:=[...]' or 'new:={...}'",
+        "new.list[0].a=1  | there is no array or object new.list",
+        "port.a.b=10      | port is a number, not an object",
+        "none.a=10        | none is null, not an object",
+        "hosts.5.a=1      | hosts has 2 elements",
+        "new.list+=1      | cannot add to new.list: it is missing",
         "port.max=10      | port is a number, not an object",
         "hosts.5=a        | hosts has 2 elements, numbered from hosts.0",
         "port+=1          | cannot add to port: it is a number",
@@ -135,6 +147,7 @@ class FieldEditTest {
     assertThat(apply("port=5432").line()).isEqualTo("port: already has this value");
     assertThat(apply("zip=07").line()).isEqualTo("zip: \"06\" -> \"07\"");
     assertThat(apply("prot=5433").line()).isEqualTo("prot: 5433 (new; did you mean port?)");
+    assertThat(apply("pol.max=10").line()).isEqualTo("pol.max: 10 (new; did you mean pool?)");
     assertThat(apply("enabled=yes").line())
         .isEqualTo(
             "enabled: \"yes\" (new; stored as a string: for the boolean true, write enabled:=true)");
@@ -147,6 +160,25 @@ class FieldEditTest {
     assertThat(apply("api_key=x").line()).isEqualTo("api_key: new");
     assertThat(apply("pool:={}").line()).isEqualTo("pool: changed");
     assertThat(FieldEdit.parse("token=x", file -> new byte[0]).argument()).isEqualTo("token=...");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "{'port':5432}"})
+  void createsAMissingParentInANewOrExistingKey(String before) {
+    FieldEdit.Result result =
+        parse("pool.max=10").applyTo(parse("port=5433").applyTo(json(before)).content());
+    assertThat(result.content()).isEqualTo(json("{'port':5433,'pool':{'max':10}}"));
+    assertThat(result.line()).isEqualTo("pool.max: 10 (new)");
+  }
+
+  @Test
+  void createsNoParentBesideFieldNamesThatBeginWithItsName() {
+    JsonObject flat = json("{'pool.min':1}");
+    assertThatThrownBy(() -> parse("pool.max=10").applyTo(flat))
+        .hasMessageContaining("there are field names that begin with \"pool.\"");
+    assertThat(parse("pool.min=2").applyTo(flat).content()).isEqualTo(json("{'pool.min':2}"));
+    assertThat(parse("pool.max=10").applyTo(parse("pool:={}").applyTo(flat).content()).content())
+        .isEqualTo(json("{'pool.min':1,'pool':{'max':10}}"));
   }
 
   @Test

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.ConfigStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -57,7 +57,7 @@ class LocalCommandsTest {
   private void apply(Update update) throws InterruptedException {
     FileStore files = new FileStore(CLOCK, notice -> {});
     UpdateResult applied =
-        new ConfigStore(conf, files, CLOCK, 10, notice -> {}).apply(update, "event");
+        new LocalStore(conf, files, CLOCK, 10, notice -> {}).apply(update, "event");
     assertThat(applied.changed()).isTrue();
   }
 
@@ -223,13 +223,13 @@ class LocalCommandsTest {
   void historyMentionsAStagedOrRolledBackVersion() throws InterruptedException {
     Key key = new Key("shop", "db");
     Update bad = Update.of(key, 14, json("{'port': 1}"));
-    ConfigStore store =
-        new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {});
-    store.stage(bad, new StagedVersion(bad.version(), 1, "1a", "node1"));
+    LocalStore store =
+        new LocalStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {});
+    store.facade().stage(bad, new StagedVersion(bad.version(), 1, "1a", "node1"));
     assertThat(run("history", "shop", "db").err())
         .isEqualTo("version 14 is not listed: it is staged by a rolling update in progress\n");
 
-    assertThat(store.giveBack(key, "shop/web is unhealthy")).isTrue();
+    assertThat(store.facade().giveBack(key, "shop/web is unhealthy")).isTrue();
     Run rolledBack = run("history", "shop", "db");
     assertThat(rolledBack.out()).containsPattern("\n13 .* current ").doesNotContain("\n14 ");
     assertThat(rolledBack.err())
@@ -448,7 +448,8 @@ class LocalCommandsTest {
   @Test
   void doesNotMistakeAStagedVersionForAnEdit() throws InterruptedException {
     Update next = Update.of(new Key("shop", "db"), 14, json("{'a': 1}"));
-    new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {})
+    new LocalStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {})
+        .facade()
         .stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
     assertThat(run("get", "shop", "db").err()).contains("has staged a newer version");
     run("restore", "shop", "db").assertFailed(1, "not a local edit", "config rollback shop db");

@@ -7,9 +7,9 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -305,11 +305,11 @@ class PublishCommandTest {
   void warnsOfNumbersThatAProgramHasRounded() throws Exception {
     cluster.doesNotHold("node2");
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
-    ConfigStore store =
-        new ConfigStore(folder.resolve("conf"), files, Clock.systemUTC(), 2, line -> {});
+    LocalStore store =
+        new LocalStore(folder.resolve("conf"), files, Clock.systemUTC(), 2, line -> {});
     JsonObject before = JsonValue.parse("{\"id\":70000000023456781}").asObject();
     var unused =
-        new Replica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL)
+        new LocalReplica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL)
             .apply(Update.of(new Key("shop", "db"), 7, before), "event");
     Path changed = content("{\"_version\": 7, \"id\": 70000000023456780}");
     Run run =

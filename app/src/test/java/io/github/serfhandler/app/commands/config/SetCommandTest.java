@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.config.Authorship;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -52,9 +52,10 @@ class SetCommandTest {
   /** Applies an update on the local node. */
   private void store(Update update) throws InterruptedException {
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
-    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 2, line -> {});
+    LocalStore store = new LocalStore(folder, files, Clock.systemUTC(), 2, line -> {});
     var unused =
-        new Replica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL).apply(update, "event");
+        new LocalReplica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL)
+            .apply(update, "event");
   }
 
   /** Makes node2 report that it has this update. */

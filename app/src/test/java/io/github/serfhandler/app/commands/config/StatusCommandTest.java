@@ -161,11 +161,10 @@ class StatusCommandTest {
     cluster.status("node2", cut);
     assertThat(status().out()).contains("blog");
     assertThat(cluster.queries("config_status"))
-        .extracting(
-            q ->
-                q.field("Payload") instanceof byte[] payload
-                    ? new String(payload, StandardCharsets.UTF_8)
-                    : "")
+        .extracting(q ->
+            q.field("Payload") instanceof byte[] payload
+                ? new String(payload, StandardCharsets.UTF_8)
+                : "")
         .containsExactly("", "shop");
   }
 

@@ -17,13 +17,17 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.Certificates;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import javax.net.ssl.SSLParameters;
 import org.junit.jupiter.api.AfterEach;
@@ -71,14 +75,10 @@ class FromConsulCommandTest {
     JsonValue json = JsonValue.parse(run.out());
     assertThat(json.required("ok").asBoolean()).isEqualTo(status == 0);
     return items(json, "findings").stream()
-        .map(
-            one ->
-                "%s %s: %s; %s"
-                    .formatted(
-                        text(one, "kind"),
-                        text(one, "topic"),
-                        text(one, "message"),
-                        text(one, "step")))
+        .map(one ->
+            "%s %s: %s; %s"
+                .formatted(
+                    text(one, "kind"), text(one, "topic"), text(one, "message"), text(one, "step")))
         .collect(Collectors.joining("\n"));
   }
 
@@ -171,6 +171,13 @@ class FromConsulCommandTest {
   }
 
   @Test
+  @Tag("slow")
+  void aListWithTooManyEntriesIsUnknown() {
+    consul.responses.put("/v1/query", "[" + "{},".repeat(500_000) + "{}]");
+    assertThat(report(1)).contains("unknown prepared-queries", "more than 500000 entries");
+  }
+
+  @Test
   void aServiceWithAnUnreadableCheckDoesNotMove() throws IOException {
     Files.move(root.resolve("data"), root.resolve("elsewhere"));
     assertThat(report(1))
@@ -221,13 +228,13 @@ class FromConsulCommandTest {
       delimiter = '|',
       textBlock =
           """
-      secrets/core/keyring  | x                                            | vault     | Raft
-      state/lab             | {"version": 4, "serial": 1, "lineage": "a"}  | terraform | pg
-      state/large           | {"chunks":["state/large/tfstate.1f/0"]}      | terraform | s3
-      service/db/initialize | 7315231892364120077                          | patroni   | etcd3
-      service/db/config     | {"ttl": 30, "loop_wait": 10}                 | patroni   | etcd3
-      service/db/members/a  | {"conn_url": "postgres://example-a"}         | patroni   | etcd3
-      """)
+          secrets/core/keyring  | x                                            | vault     | Raft
+          state/lab             | {"version": 4, "serial": 1, "lineage": "a"}  | terraform | pg
+          state/large           | {"chunks":["state/large/tfstate.1f/0"]}      | terraform | s3
+          service/db/initialize | 7315231892364120077                          | patroni   | etcd3
+          service/db/config     | {"ttl": 30, "loop_wait": 10}                 | patroni   | etcd3
+          service/db/members/a  | {"conn_url": "postgres://example-a"}         | patroni   | etcd3
+          """)
   void recognisesAProgramThatHoldsNoLockByItsKeys(
       String key, String value, String topic, String backend) throws IOException {
     ByteArrayOutputStream compressed = new ByteArrayOutputStream();
@@ -283,13 +290,13 @@ class FromConsulCommandTest {
       delimiter = '|',
       textBlock =
           """
-      127.0.0.1            | api.kv: on                    | 127.0.0.1:80 127.0.0.1:53               | true
-      0.0.0.0              | api.kv: on                    | 127.0.0.1:80 0.0.0.0:53                 | false
-      0.0.0.0              | api.client_networks: 10.0.0.2 | 0.0.0.0:80 0.0.0.0:53                 | true
-      [fd00::1]            | api.client_networks: 10.0.0.2 | [fd00::1]:80 [fd00::1]:53             | true
-      172.17.0.1 127.0.0.1 | api.client_networks: 10.0.0.2 | 0.0.0.0:80 127.0.0.1:53 172.17.0.1:53 | true
-      10.0.0.1 10.0.1.1 10.0.2.1 | api.client_networks: 10.0.0.2 | 0.0.0.0:80 10.0.0.1:53 10.0.1.1:53 | false
-      """)
+          127.0.0.1            | api.kv: on                    | 127.0.0.1:80 127.0.0.1:53               | true
+          0.0.0.0              | api.kv: on                    | 127.0.0.1:80 0.0.0.0:53                 | false
+          0.0.0.0              | api.client_networks: 10.0.0.2 | 0.0.0.0:80 0.0.0.0:53                 | true
+          [fd00::1]            | api.client_networks: 10.0.0.2 | [fd00::1]:80 [fd00::1]:53             | true
+          172.17.0.1 127.0.0.1 | api.client_networks: 10.0.0.2 | 0.0.0.0:80 127.0.0.1:53 172.17.0.1:53 | true
+          10.0.0.1 10.0.1.1 10.0.2.1 | api.client_networks: 10.0.0.2 | 0.0.0.0:80 10.0.0.1:53 10.0.1.1:53 | false
+          """)
   void takesConsulsAddressesAsFarAsTheOperatorPermits(
       String hosts, String own, String expected, boolean isComplete) throws Exception {
     String list = "['tcp://" + hosts.replace(" ", ":PORT', 'tcp://") + ":PORT']";
@@ -429,5 +436,101 @@ class FromConsulCommandTest {
         .contains(
             "step services: the service api-1 has the address 203.0.113.7",
             "with their checks: broken, old, web, worker;");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1, 127.0.0.1, true",
+    "localhost, 127.0.0.1, true",
+    "127.0.0.1, 127.0.0.2, false",
+    "127.0.0.2, 127.0.0.1, false"
+  })
+  void aServiceOnLoopbackMustListenAtTheNodesAddress(String host, String bound, boolean needsStep)
+      throws IOException {
+    consul.replace("/v1/agent/self", "\"Addr\":\"127.0.0.1", "\"Addr\":\"127.0.0.2");
+    try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName(bound))) {
+      consul.replace(
+          "/v1/agent/services",
+          "18081,\"Address\":\"127.0.0.1",
+          service.getLocalPort() + ",\"Address\":\"" + host);
+
+      assertThat(findings("loopback"))
+          .hasSize(needsStep ? 1 : 0)
+          .allMatch(one -> one.required("required").asBoolean())
+          .allSatisfy(one -> assertThat(text(one, "message")).contains("api-1", host, "127.0.0.2"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"off, true", "on, false"})
+  void localClientsNeedTheTokenUnlessTheyAreExempt(String exempt, boolean isRequired)
+      throws IOException {
+    Path token = Files.writeString(root.resolve("api.token"), "0123456789abcdef".repeat(2));
+    Path file =
+        Files.writeString(
+            root.resolve("settings.yml"),
+            "api.token_file: %s\napi.local_without_token: %s\n".formatted(token, exempt));
+
+    assertThat(findings("api-token", "--config=" + file))
+        .map(one -> one.required("required").asBoolean())
+        .containsExactly(isRequired);
+  }
+
+  private List<JsonValue> findings(String topic, String... options) {
+    Run run = run(Stream.concat(Stream.of("--json"), Stream.of(options)).toArray(String[]::new));
+    return items(JsonValue.parse(run.out()), "findings").stream()
+        .filter(one -> text(one, "topic").equals(topic))
+        .toList();
+  }
+
+  @Test
+  @Tag("slow")
+  void namesTheHeapThatTheExportOfManyKeysNeeds() {
+    Map<String, byte[]> keys = new HashMap<>();
+    for (int i = 0; i < 45; i++) {
+      keys.put("part" + i, new byte[500_000]);
+    }
+    String unused = consul.store(keys);
+    assertThat(report(0)).contains("28 MiB", "SERF_HANDLER_HEAP=280m");
+  }
+
+  /** Adds a process with the root directory of the machine to its {@code /proc}. */
+  private Path process(int pid, String... words) throws IOException {
+    Path process = Files.createDirectories(root.resolve("proc/" + pid));
+    Files.writeString(process.resolve("cmdline"), String.join("\0", words) + "\0");
+    Files.createSymbolicLink(process.resolve("cwd"), root);
+    Files.createSymbolicLink(process.resolve("root"), root);
+    return process;
+  }
+
+  @Test
+  void readsTheConfigurationThatTheAgentsCommandLineNames() throws IOException {
+    String watch = "watches = [{type = \"nodes\"}]";
+    Files.createFile(root.resolve("data/node-id"));
+    Files.writeString(root.resolve("extra.json"), watch);
+    Files.writeString(Files.createDirectory(root.resolve("more")).resolve("plain"), watch);
+    Path unused =
+        process(
+            7,
+            "/usr/bin/consul",
+            "agent",
+            "-config-dir=" + consul.definition.getParent(),
+            "--config-dir",
+            "more",
+            "-config-file=extra.json",
+            "-config-format=hcl",
+            "-hcl",
+            watch);
+    Path container = process(8, "consul", "agent", "-config-dir=/consul/config").resolve("root");
+    Files.delete(container);
+    Files.createSymbolicLink(container, root.resolve("more"));
+
+    Run run =
+        consul.runWithoutPaths(argv -> {
+          throw new AssertionError(argv);
+        });
+
+    assertThat(run.assertDone().out()).contains("watches of this agent (3)", "old, web, worker");
+    assertThat(report(0)).as("with --consul-config").contains("watches of this agent (1)");
   }
 }

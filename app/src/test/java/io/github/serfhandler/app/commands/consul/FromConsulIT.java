@@ -128,6 +128,42 @@ class FromConsulIT {
     return text(field(application().object(CHECKS), check), "Status");
   }
 
+  @Test
+  @Tag("long")
+  void aDaemonWithTheDefaultHeapExportsManyKeysForARollback() throws Exception {
+    assertThat(daemon.terminate()).isZero();
+    enablePeerPort();
+    daemon =
+        programs.start(
+            builder -> builder.environment().put("_JAVA_OPTIONS", "-Xmx256m"),
+            "agent",
+            "--config=" + settings);
+    Waiting.until("the daemon", () -> assertThat(run().out()).contains("both use dc1"));
+    assertThat(write()).contains("consul-web.json");
+    Map<String, byte[]> keys = new TreeMap<>();
+    for (int i = 0; i < 40; i++) {
+      keys.put("part" + i, "x".repeat(500_000).getBytes(UTF_8));
+    }
+    Path export = Files.writeString(root.resolve("kv.json"), consul.store(keys));
+    Run.of("config", "import", export.toString(), "--config=" + settings).assertDone();
+
+    Waiting.until(
+        "the export",
+        () ->
+            assertThat(application().list("/v1/kv/?recurse", pair -> text(pair, "Key")))
+                .containsExactlyInAnyOrderElementsOf(keys.keySet()));
+  }
+
+  private void enablePeerPort() throws IOException {
+    Path secret = Files.createTempFile(root, "peer", "");
+    Files.writeString(secret, "0123456789abcdef".repeat(4));
+    Files.writeString(
+        settings,
+        Files.readString(settings)
+            + "peer.listen: %s:%d\npeer.secret_file: %s\n"
+                .formatted(address, FreePort.find(), secret));
+  }
+
   private List<String> healthy(String service) throws Exception {
     return application()
         .list(
@@ -203,13 +239,7 @@ class FromConsulIT {
   @Test
   @Tag("long")
   void comparesDnsTheSettingsOfChecksAndMoreKeysThanFitOneResponse() throws Exception {
-    Path secret = Files.createTempFile(root, "peer", "");
-    Files.writeString(secret, "0123456789abcdef".repeat(4));
-    Files.writeString(
-        settings,
-        Files.readString(settings)
-            + "peer.listen: %s:%d\npeer.secret_file: %s\n"
-                .formatted(address, FreePort.find(), secret));
+    enablePeerPort();
     assertThat(write()).contains("consul.node-checks.json");
     assertThat(text(field(application().object(CHECKS), "disk"), "Timeout")).isEqualTo("30s");
     Map<String, byte[]> keys = new TreeMap<>();

@@ -51,14 +51,12 @@ class FrozenConsulReportsTest {
       assertThat(now.required("findings").asArray().elements())
           .filteredOn(one -> one.required("topic").equals(old.required("topic")))
           .filteredOn(one -> one.required("kind").equals(old.required("kind")))
-          .filteredOn(
-              one ->
-                  old.member("required").isEmpty()
-                      || one.member("required").equals(old.member("required")))
+          .filteredOn(one ->
+              old.member("required").isEmpty()
+                  || one.member("required").equals(old.member("required")))
           .as(old.compact())
-          .anyMatch(
-              one ->
-                  one.asObject().members().keySet().containsAll(old.asObject().members().keySet()));
+          .anyMatch(one ->
+              one.asObject().members().keySet().containsAll(old.asObject().members().keySet()));
     }
   }
 }

@@ -94,6 +94,13 @@ final class RecordedConsul implements AutoCloseable {
   }
 
   Run run(Machine.Programs programs, String... options) {
+    return runWithoutPaths(
+        programs,
+        Stream.concat(Stream.of("--consul-config=" + definition.getParent()), Stream.of(options))
+            .toArray(String[]::new));
+  }
+
+  Run runWithoutPaths(Machine.Programs programs, String... options) {
     Command command = FromConsulCommand.command(variables, new Machine(root, true, programs));
     CommandTable table =
         new CommandTable() {
@@ -108,11 +115,7 @@ final class RecordedConsul implements AutoCloseable {
           }
         };
     return Run.of(
-        table,
-        Stream.concat(
-                Stream.of("from-consul", "--consul-config=" + definition.getParent()),
-                Stream.of(options))
-            .toArray(String[]::new));
+        table, Stream.concat(Stream.of("from-consul"), Stream.of(options)).toArray(String[]::new));
   }
 
   private String resource(String name) throws IOException {
@@ -159,11 +162,9 @@ final class RecordedConsul implements AutoCloseable {
   String store(Map<String, byte[]> keys) {
     String export =
         keys.entrySet().stream()
-            .map(
-                one ->
-                    "{\"key\": \"%s\", \"flags\": 0, \"value\": \"%s\"}"
-                        .formatted(
-                            one.getKey(), Base64.getEncoder().encodeToString(one.getValue())))
+            .map(one ->
+                "{\"key\": \"%s\", \"flags\": 0, \"value\": \"%s\"}"
+                    .formatted(one.getKey(), Base64.getEncoder().encodeToString(one.getValue())))
             .collect(Collectors.joining(",", "[", "]"));
     responses.put(
         "/v1/kv/", export.replace("\"key\"", "\"Key\"").replace("\"value\"", "\"Value\""));

@@ -44,6 +44,15 @@ class HistoryFilterTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"shop/web, true", "shop/key, true", "shop, true", "blog/web, false"})
+  void selectsTheChangeSetsOfAProduct(String name, boolean isSelected) {
+    HistoryFilter filter = new HistoryFilter(name, "");
+    assertThat(filter.test(new Change(1, 1, Kind.CONFIG, "", "shop", "3fa9c2d1", "")))
+        .isEqualTo(isSelected);
+    assertThat(filter.hasMatched()).isEqualTo(isSelected);
+  }
+
+  @ParameterizedTest
   @CsvSource({"shop/web, true", "web, true", "shop/db, false"})
   void selectsTheProblemsOfAService(String name, boolean isSelected) {
     for (Kind kind : List.of(Kind.PROBLEM, Kind.SOLVED)) {

@@ -43,9 +43,8 @@ class HaproxyBindsTest {
 
   @Test
   void pointsToInitIfTheNodeHasNoProduct() {
-    assertThatThrownBy(
-            () ->
-                HaproxyBinds.resolve(List.of("web=*:80"), ProductSubscription.NONE, Catalog.EMPTY))
+    assertThatThrownBy(() ->
+            HaproxyBinds.resolve(List.of("web=*:80"), ProductSubscription.NONE, Catalog.EMPTY))
         .hasMessageContaining("init or join");
   }
 

@@ -9,6 +9,7 @@ import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.RedHatPrograms;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.exec.ProgramResult;
@@ -47,6 +48,8 @@ class HaproxySetupIT {
   private final Set<String> active = new HashSet<>(Set.of("haproxy", "serf-handler"));
   private final List<String> controls = new ArrayList<>();
   private final List<String> output = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+  private final RedHatPrograms redHat = new RedHatPrograms();
   private boolean isServing = true;
   private String web = "";
   private List<String> protocols = List.of();
@@ -178,6 +181,36 @@ class HaproxySetupIT {
   }
 
   @Test
+  void extendsAUnitThatListsItsFilesAfterADoubleDash() throws Exception {
+    write(OVERRIDE, "[Service]\nExecStart=\nExecStart=/usr/sbin/haproxy -Ws -- $CONFIG\n");
+    setUp(web);
+    assertThat(path(HaproxyUnit.DROP_IN))
+        .content()
+        .contains(
+            "haproxy -S /run/haproxy-master.sock,mode,600 -Ws -- $CONFIG "
+                + HaproxySetup.GENERATED);
+    assertThat(daemonText()).contains("option redispatch 1");
+  }
+
+  @Test
+  void refusesThePortOfAFrontendInADirectoryOfTheEnvironmentFile() throws IOException {
+    write("/etc/default/haproxy", "EXTRAOPTS=\"-f /etc/haproxy/conf.d\"\n");
+    write("/etc/haproxy/conf.d/own.cfg", "frontend own\n  bind :" + bind(web).port() + "\n");
+    assertRefused("/etc/haproxy/conf.d/own.cfg already has \"bind :");
+  }
+
+  @Test
+  void printsTheCommandsForSelinuxAndFirewalldAlsoIfHaproxyFails() {
+    redHat.selinux = "Enforcing";
+    active.add("firewalld");
+    isServing = false;
+    assertThatThrownBy(() -> setUp(web.replace("127.0.0.1", "*"))).hasMessageContaining("undone");
+    assertThat(warnings).hasSize(2);
+    assertThat(warnings.get(0)).endsWith("setsebool -P haproxy_connect_any 1");
+    assertThat(warnings.get(1)).endsWith("--permanent --add-port=" + bind(web).port() + "/tcp");
+  }
+
+  @Test
   void onlyPrintsInADryRun() throws Exception {
     assertThat(run(true, web)).isTrue();
     assertThat(output).contains("would restart haproxy.service");
@@ -254,7 +287,13 @@ class HaproxySetupIT {
     controls.clear();
     output.clear();
     return new HaproxySetup(new Machine(root, true, this::program), settings(), new FakeReadiness())
-        .run(List.of(bind(bind)), HaproxyProtocols.parse(protocols), EMPTY, isDryRun, output::add);
+        .run(
+            List.of(bind(bind)),
+            HaproxyProtocols.parse(protocols),
+            EMPTY,
+            isDryRun,
+            output::add,
+            warnings::add);
   }
 
   private Settings settings() {
@@ -268,7 +307,13 @@ class HaproxySetupIT {
           argv.stream().map(word -> word.matches("/(etc|run)/.*") ? root + word : word);
       return Machine.local().programs().run(below.toList());
     }
-    String line = argv.get(0).equals("systemctl") ? systemctl(argv) : "";
+    if (!argv.get(0).equals("systemctl")) {
+      return argv.get(0).matches("get.*|firewall-cmd") ? redHat.run(argv) : printing("");
+    }
+    return printing(systemctl(argv));
+  }
+
+  private static ProgramResult printing(String line) {
     return new ProgramResult(ProgramResult.End.EXITED, 0, Duration.ZERO, List.of(line), "");
   }
 

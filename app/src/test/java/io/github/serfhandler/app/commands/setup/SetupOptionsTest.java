@@ -49,6 +49,7 @@ class SetupOptionsTest {
                 "",
                 List.of("shop"),
                 "",
+                /* role= */ "",
                 /* isEphemeral= */ true,
                 signing,
                 List.of(),

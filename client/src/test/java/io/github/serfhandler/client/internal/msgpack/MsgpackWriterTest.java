@@ -28,11 +28,10 @@ class MsgpackWriterTest {
   @Test
   void writesTheOldFormatAtEachLengthBoundary() {
     Map.of(31, "bf", 32, "da0020", 65_535, "daffff", 65_536, "db00010000")
-        .forEach(
-            (length, head) ->
-                assertThat(new MsgpackWriter(1 << 17).oldRaw(new byte[length]).toByteArray())
-                    .startsWith(HexFormat.of().parseHex(head))
-                    .hasSize(head.length() / 2 + length));
+        .forEach((length, head) ->
+            assertThat(new MsgpackWriter(1 << 17).oldRaw(new byte[length]).toByteArray())
+                .startsWith(HexFormat.of().parseHex(head))
+                .hasSize(head.length() / 2 + length));
   }
 
   @Test

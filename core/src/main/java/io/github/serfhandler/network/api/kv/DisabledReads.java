@@ -4,16 +4,14 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.kv.KvMapping;
 import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.IncidentLimiter;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Scheduler;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Reports reads of the key-value API while it is disabled, because clients take the response for a
@@ -23,37 +21,29 @@ import java.util.Set;
  * because clients such as fabio read keys that most users never write.
  */
 final class DisabledReads {
-  /** Less than the time for which {@code status} shows an incident. */
-  private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
-
-  private final Scheduler scheduler;
+  private final IncidentLimiter reports;
   private final Logger log;
-  private final Set<String> names = new HashSet<>();
-
-  /** The time of the last report, by whether it was a warning. */
-  private final Map<Boolean, Long> reportedAt = new HashMap<>();
+  private final Set<String> names = ConcurrentHashMap.newKeySet();
 
   DisabledReads(Scheduler scheduler, Logger log) {
-    this.scheduler = scheduler;
+    this.reports = new IncidentLimiter(scheduler::nanoTime);
     this.log = log;
   }
 
   /** Records whether the API would serve a key. */
-  synchronized void published(Key key, boolean isServed) {
+  void published(Key key, boolean isServed) {
     for (String name : List.of(key.toString(), KvMapping.ALIAS_FOLDER + key)) {
       boolean unused = isServed ? names.add(name) : names.remove(name);
     }
   }
 
   /** Reports a request for a key, or for all keys that begin with it. */
-  synchronized void report(String key, boolean isPrefix) {
+  void report(String key, boolean isPrefix) {
     // Spring begins with the folder of a profile, and exits before it requests another.
     String name = key.replaceFirst(",[^/]*/", "/");
     boolean exists =
         names.stream().anyMatch(one -> isPrefix ? one.startsWith(name) : one.equals(name));
-    long now = scheduler.nanoTime();
-    if (now - reportedAt.getOrDefault(exists, now - INTERVAL_NANOS) >= INTERVAL_NANOS) {
-      reportedAt.put(exists, now);
+    if (reports.tryAcquire(exists)) {
       String summary =
           "an application has requested %s, but the key-value API is disabled; set api.kv: on"
               .formatted(exists ? "published configuration" : "a key");

@@ -171,16 +171,15 @@ final class KeyIndexes {
 
   private static List<JsonObject> json(Map<String, Row> rows) {
     List<JsonObject> all = new ArrayList<>();
-    rows.forEach(
-        (name, row) ->
-            all.add(
-                JsonObject.builder()
-                    .put("name", name)
-                    .put("hash", row.hash())
-                    .put("created", row.created())
-                    .put("modified", row.modified())
-                    .put("own", row.ownModified())
-                    .build()));
+    rows.forEach((name, row) ->
+        all.add(
+            JsonObject.builder()
+                .put("name", name)
+                .put("hash", row.hash())
+                .put("created", row.created())
+                .put("modified", row.modified())
+                .put("own", row.ownModified())
+                .build()));
     return all;
   }
 

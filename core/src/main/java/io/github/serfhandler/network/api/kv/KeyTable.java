@@ -116,12 +116,11 @@ record KeyTable(NavigableMap<String, Row> rows, long floor, long last) {
   /** Returns only the rows that have changed after an index. */
   KeyTable since(long index) {
     NavigableMap<String, Row> changed = new TreeMap<>();
-    rows.forEach(
-        (name, row) -> {
-          if (row.modified > index) {
-            changed.put(name, row);
-          }
-        });
+    rows.forEach((name, row) -> {
+      if (row.modified > index) {
+        changed.put(name, row);
+      }
+    });
     return new KeyTable(changed, floor, last);
   }
 

@@ -3,8 +3,8 @@ package io.github.serfhandler.network.api.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.kv.KvMapping;
 import io.github.serfhandler.config.kv.PlainPair;
@@ -41,7 +41,9 @@ import org.jspecify.annotations.Nullable;
  * Serves a {@link KeyView} through Consul's key-value API. Values are read on request. Thread-safe.
  */
 public final class KeyValues implements AutoCloseable {
-  private static final int MAX_RESPONSE_BYTES = 8 * 1024 * 1024;
+  /** An eighth of the heap, because building a response takes up to three times its size. */
+  private static final long MAX_RESPONSE_BYTES =
+      Math.max(8 << 20, Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30));
 
   /** How often a read begins again because a version has left the history meanwhile. */
   private static final int MAX_REPEATS = 5;
@@ -51,7 +53,7 @@ public final class KeyValues implements AutoCloseable {
 
   private final KeyView view;
   private final ConfigIndex index;
-  private final ConfigStore store;
+  private final LocalStore store;
   private final KeyWriter writer;
 
   /** Reads values one at a time, because a few large values at once would exhaust the heap. */
@@ -69,7 +71,7 @@ public final class KeyValues implements AutoCloseable {
     this.bulkReader = scheduler.executor(Activity.API_ALL, Integer.MAX_VALUE);
     this.view = view;
     this.index = view.index();
-    this.store = index.store();
+    this.store = LocalStore.of(index.store());
     this.writer = new KeyWriter(scheduler, view);
   }
 
@@ -267,7 +269,8 @@ public final class KeyValues implements AutoCloseable {
     out.ascii(",\"LockIndex\":0,\"CreateIndex\":").ascii(Long.toString(item.created()));
     out.ascii(",\"ModifyIndex\":").ascii(Long.toString(item.modified())).ascii('}');
     if (out.length() > MAX_RESPONSE_BYTES) {
-      throw new HttpException(500, "the response would be too large; use a longer prefix");
+      throw new HttpException(
+          500, "the response would be too large; use a longer prefix, or raise SERF_HANDLER_HEAP");
     }
   }
 
@@ -284,10 +287,8 @@ public final class KeyValues implements AutoCloseable {
             PlainPair.isKey(pair.key())
                 ? PlainPair.of(pair.key(), content.get())
                 : Optional.empty();
-        return plain.orElseGet(
-            () ->
-                new PlainPair(
-                    name, content.get().indented(Update.MAX_FILE_BYTES).toByteArray(), 0));
+        return plain.orElseGet(() ->
+            new PlainPair(name, content.get().indented(Update.MAX_FILE_BYTES).toByteArray(), 0));
       }
       view.written(pair.key());
       throw new ReplacedException(pair.key());

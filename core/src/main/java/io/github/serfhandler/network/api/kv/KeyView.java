@@ -1,11 +1,10 @@
 package io.github.serfhandler.network.api.kv;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PurgeMarker;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.kv.KvMapping;
@@ -47,6 +46,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +73,9 @@ public final class KeyView implements AutoCloseable {
   /** Above this number of changes, naming all keys is cheaper than a search for each name. */
   private static final int MANY_CHANGES = 200;
 
+  /** Each update copies the table, so a stream of writes is collected for this long. */
+  private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+
   private static final String OWN_PRODUCTS_FILE = "own-products.json";
   private static final String OWN_PRODUCTS = "products";
 
@@ -80,7 +83,7 @@ public final class KeyView implements AutoCloseable {
   private static final String PREFIX = KvMapping.ALIAS_FOLDER;
 
   private final Scheduler scheduler;
-  private final ConfigStore store;
+  private final LocalStore store;
   private final boolean isEnabled;
   private final ConfigIndex index;
   private final DisabledReads disabledReads;
@@ -103,9 +106,11 @@ public final class KeyView implements AutoCloseable {
   private final Set<Written> written = ConcurrentHashMap.newKeySet();
   private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
-  /** The last result of {@link ConfigStore#externalChange}. */
-  @GuardedBy("this")
-  private long externalChange;
+  /** Whether a request has begun to wait for a write since the last update. */
+  private final AtomicBoolean isAwaited = new AtomicBoolean();
+
+  /** A result of {@link LocalStore#externalChange} that {@link #written} or the table covers. */
+  private volatile long externalChange;
 
   /**
    * A write that the table may not have yet.
@@ -121,6 +126,7 @@ public final class KeyView implements AutoCloseable {
   private final StateFile ownProductsFile;
   private final KeyIndexes indexes;
   private List<String> problems = List.of();
+  private long pauseUntil;
 
   /** The API name of each key that holds a plain pair. */
   private final Map<Key, String> plainNames = new ConcurrentHashMap<>();
@@ -142,7 +148,7 @@ public final class KeyView implements AutoCloseable {
   public KeyView(Scheduler scheduler, ConfigIndex index, boolean isEnabled, System.Logger log) {
     this.scheduler = scheduler;
     this.worker = scheduler.worker(Activity.API_CONFIGURATION);
-    this.store = index.store();
+    this.store = LocalStore.of(index.store());
     this.isEnabled = isEnabled;
     this.index = index;
     index.follow(worker::signal);
@@ -150,6 +156,7 @@ public final class KeyView implements AutoCloseable {
     this.indexes = new KeyIndexes(files, store.folder(), scheduler.clock().instant(), log);
     this.externalChange = store.externalChange();
     this.log = log;
+    this.pauseUntil = scheduler.nanoTime();
     this.disabledReads = new DisabledReads(scheduler, log);
     this.ownProductsFile = new StateFile(files, store.folder(), OWN_PRODUCTS_FILE, log);
     Set<String> last = ownProductsFile.read(Set.of(), KeyView::parseProducts);
@@ -334,12 +341,10 @@ public final class KeyView implements AutoCloseable {
    * few seconds for them, but not for other keys. Accesses the disk.
    */
   CompletableFuture<Boolean> current(KeySelection selection) {
-    synchronized (this) {
-      long now = store.externalChange();
-      if (now != externalChange) {
-        externalChange = now;
-        written(null);
-      }
+    long now = store.externalChange();
+    if (now != externalChange) {
+      written(null);
+      externalChange = now; // Only now may other requests skip this step.
     }
     if (written.isEmpty()) {
       return CompletableFuture.completedFuture(true);
@@ -350,6 +355,8 @@ public final class KeyView implements AutoCloseable {
             .anyMatch(one -> scheduler.nanoTime() - one.nanos > MAX_DELAY.toNanos())) {
       return CompletableFuture.completedFuture(awaited.isEmpty());
     }
+    isAwaited.set(true);
+    worker.signal();
     return CompletableFuture.allOf(
             awaited.stream().map(Written::shown).toArray(CompletableFuture[]::new))
         .thenApply(done -> true)
@@ -418,6 +425,10 @@ public final class KeyView implements AutoCloseable {
   }
 
   private long refresh() throws InterruptedException {
+    long pause = pauseUntil - scheduler.nanoTime();
+    if (!isAwaited.getAndSet(false) && pause > 0) {
+      return pause;
+    }
     saveOwnProducts();
     Set<String> shown = products;
     if (shown == null) {
@@ -430,7 +441,8 @@ public final class KeyView implements AutoCloseable {
     }
     Set<String> served = shown;
     List<Written> writes = List.copyOf(written);
-    Batch batch = store.readers().read(() -> read(served, writes));
+    List<ConfigIndex.Refreshed> refreshes = new ArrayList<>(); // A change set repeats the read.
+    Batch batch = store.readers().read(() -> read(served, writes, refreshes));
     logProblems(batch.refreshed.problems());
     if (isEnabled) {
       updatePairs(batch);
@@ -440,7 +452,10 @@ public final class KeyView implements AutoCloseable {
     }
     pending.stream().filter(key -> !batch.pairs.containsKey(key)).forEach(plainNames::remove);
     pending.retainAll(batch.unread);
-    listener.accept(index, batch.refreshed);
+    refreshes.forEach(refreshed -> listener.accept(index, refreshed));
+    if (!batch.names.isEmpty() && table.rows().size() > MANY_CHANGES) {
+      pauseUntil = scheduler.nanoTime() + PAUSE_NANOS;
+    }
     boolean isComplete =
         served.equals(products)
             && pending.isEmpty()
@@ -459,7 +474,8 @@ public final class KeyView implements AutoCloseable {
   private record Batch(
       ConfigIndex.Refreshed refreshed, Set<String> names, Map<Key, Pair> pairs, Set<Key> unread) {}
 
-  private Batch read(Set<String> shown, List<Written> writes) throws InterruptedException {
+  private Batch read(Set<String> shown, List<Written> writes, List<ConfigIndex.Refreshed> refreshes)
+      throws InterruptedException {
     for (Written one : writes) {
       if (one.key == null) {
         index.invalidate();
@@ -469,6 +485,7 @@ public final class KeyView implements AutoCloseable {
     }
     Batch batch =
         new Batch(index.refresh(shown), new HashSet<>(), new HashMap<>(), new HashSet<>());
+    refreshes.add(batch.refreshed);
     batch.refreshed.changes().forEach(change -> pending.add(change.key()));
     pending.addAll(batch.refreshed.rewritten());
     List<Object> next = List.of(Optional.ofNullable(ownProducts), defaultProduct);

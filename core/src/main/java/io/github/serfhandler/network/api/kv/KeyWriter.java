@@ -2,6 +2,7 @@ package io.github.serfhandler.network.api.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -149,11 +150,9 @@ final class KeyWriter implements AutoCloseable {
           .filter(key -> keys.isProduct(key.product()))
           .ifPresent(key -> started(used, key).requireStored(key.product()));
     }
-    boolean isDone = true;
-    for (Key key : all) {
-      isDone &= publish(used, key, Optional.empty(), newest -> true);
-    }
-    return isDone;
+    all.forEach(key -> started(used, key));
+    used.delete(all, ORIGIN);
+    return true;
   }
 
   private void requireSupported(ServerRequest request) {
@@ -260,12 +259,11 @@ final class KeyWriter implements AutoCloseable {
     }
     return used.caughtUp(product -> keys.mayInclude(selection, product))
         .completeOnTimeout(false, CATCH_UP_WAIT.toMillis(), TimeUnit.MILLISECONDS)
-        .thenAccept(
-            isDone -> {
-              if (!isDone) {
-                throw catchingUp(selection);
-              }
-            });
+        .thenAccept(isDone -> {
+          if (!isDone) {
+            throw catchingUp(selection);
+          }
+        });
   }
 
   private static HttpException catchingUp(KeySelection selection) {
@@ -320,6 +318,7 @@ final class KeyWriter implements AutoCloseable {
   }
 
   /** Returns the publisher, or fails with a status after which clients retry. */
+  @CanIgnoreReturnValue
   private static LocalPublisher started(LocalPublisher publisher, Key key) {
     if (publisher.isStartingFor(key.product())) {
       throw new HttpException(

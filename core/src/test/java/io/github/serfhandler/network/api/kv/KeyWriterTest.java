@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.PurgeMarker;
-import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -75,7 +75,7 @@ class KeyWriterTest {
   private volatile CompletableFuture<Boolean> catchUp = CompletableFuture.completedFuture(true);
   private KeyValues keys;
   private KeyView view;
-  private ConfigStore store;
+  private LocalStore store;
   private HttpServer server;
 
   @BeforeEach
@@ -85,9 +85,9 @@ class KeyWriterTest {
 
   private void start(boolean showsKeys) throws Exception {
     FileStore files = new FileStore(Clock.systemUTC(), log::add);
-    store = new ConfigStore(folder, files, Clock.systemUTC(), 3, log::add);
-    Replica replica =
-        new Replica(
+    store = new LocalStore(folder, files, Clock.systemUTC(), 3, log::add);
+    LocalReplica replica =
+        new LocalReplica(
             store,
             Trust.EVERYONE,
             update ->
@@ -95,7 +95,9 @@ class KeyWriterTest {
                     ? Optional.of("port is not allowed")
                     : Optional.empty());
     replica.share(Set.of("shop"));
-    view = new KeyView(Scheduler.SYSTEM, new ConfigIndex(store, Clock.systemUTC()), showsKeys, log);
+    view =
+        new KeyView(
+            Scheduler.SYSTEM, new ConfigIndex(store.facade(), Clock.systemUTC()), showsKeys, log);
     keys = new KeyValues(Scheduler.SYSTEM, view);
     view.products(Set.of("shop"), List.of("shop"), Set.of());
     view.cluster(Set.of("shop", "blog"), "shop");
@@ -226,7 +228,7 @@ class KeyWriterTest {
   void aConditionalWriteCanRepairAStagedValue() throws Exception {
     assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
     Update staged = Update.of(new Key("shop", "db"), 2, JsonObject.EMPTY);
-    store.stage(staged, new StagedVersion(staged.version(), 1, "0", "web1"));
+    store.facade().stage(staged, new StagedVersion(staged.version(), 1, "0", "web1"));
     view.written(staged.key());
     long index = modifyIndex("shop/db");
     assertThat(put("shop/db?cas=" + index, "{'a': 3}")).isEqualTo("true");
@@ -246,7 +248,7 @@ class KeyWriterTest {
 
   @Test
   void asksForARetryUntilTheProductsAreKnown() throws Exception {
-    Replica replica = new Replica(store, Trust.EVERYONE, update -> Optional.empty());
+    LocalReplica replica = new LocalReplica(store, Trust.EVERYONE, update -> Optional.empty());
     keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
     assertThat(put("shop/db", "{}")).startsWith("503 ");
     replica.share(Set.of());
@@ -607,8 +609,8 @@ class KeyWriterTest {
 
   @Test
   void readsAtOnceWhatGossipOrACommandHasStored() throws Exception {
-    ConfigStore command =
-        new ConfigStore(
+    LocalStore command =
+        new LocalStore(
             folder, new FileStore(Clock.systemUTC(), log::add), Clock.systemUTC(), 3, log::add);
     for (int i = 1; i <= 10; i++) {
       JsonObject value = JsonObject.builder().put("a", i).build();
@@ -659,7 +661,8 @@ class KeyWriterTest {
   void aCasWaitsForACommandThatIsPublishing(long commandNumber, long casNumber) throws Exception {
     Key key = new Key("shop", "db");
     assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
-    publishWith(new Replica(store, Trust.EVERYONE, update -> Optional.empty()), key, casNumber);
+    publishWith(
+        new LocalReplica(store, Trust.EVERYONE, update -> Optional.empty()), key, casNumber);
     String path = "shop/db?cas=" + modifyIndex("shop/db");
     Update command = Update.of(key, commandNumber, JsonObject.EMPTY);
     FutureTask<String> cas = new FutureTask<>(() -> put(path, "{'a': 2}"));
@@ -668,20 +671,19 @@ class KeyWriterTest {
       assertThat(put("shop/other", "{}")).isEqualTo("true");
       new Thread(cas).start();
       await()
-          .until(
-              () ->
-                  cas.isDone()
-                      || Thread.getAllStackTraces().values().stream()
-                          .flatMap(Arrays::stream)
-                          .anyMatch(
-                              frame -> frame.getClassName().equals(VersionClaim.class.getName())));
+          .until(() ->
+              cas.isDone()
+                  || Thread.getAllStackTraces().values().stream()
+                      .flatMap(Arrays::stream)
+                      .anyMatch(
+                          frame -> frame.getClassName().equals(VersionClaim.class.getName())));
       var unused = store.apply(command, "test");
       assertThat(cas.get(60, SECONDS)).isEqualTo("false");
     }
   }
 
   /** Makes the API publish through a replica whose next version of a key has the given number. */
-  private void publishWith(Replica replica, Key key, long number) {
+  private void publishWith(LocalReplica replica, Key key, long number) {
     replica.keep("shop");
     replica.missed(key, Version.ofDeletion(number - 1), "the disk has failed");
     keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
@@ -693,8 +695,8 @@ class KeyWriterTest {
       throws Exception {
     Key key = new Key("shop", "db");
     assertThat(put("shop/db", "{}")).isEqualTo("true");
-    Replica replica =
-        new Replica(
+    LocalReplica replica =
+        new LocalReplica(
             store,
             Trust.EVERYONE,
             update -> {

@@ -8,8 +8,8 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.kv.KvMapping;
 import io.github.serfhandler.config.kv.PlainPair;
@@ -24,7 +24,7 @@ import java.util.TreeSet;
  * once, when the mapper is created. Thread-safe.
  */
 final class ConsulKeyMapper {
-  private final ConfigStore store;
+  private final LocalStore store;
   private final Set<String> products = new TreeSet<>();
   private final String defaultProduct;
 

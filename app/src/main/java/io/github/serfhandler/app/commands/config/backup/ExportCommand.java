@@ -11,12 +11,16 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.VisibleFile;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The command {@code config export}, which prints the newest published version of each key as a
@@ -51,8 +55,10 @@ public final class ExportCommand {
         invocation.argument(0).map(name -> ConfigCommands.legal("product", name));
     for (String product :
         selected.isPresent() ? Set.of(selected.get()) : local.store().products()) {
-      for (String name : local.store().names(product)) {
-        readOrReport(new Key(product, name)).ifPresent(this::export);
+      // The versions are chosen first, so that the backup has no part of a change set.
+      for (Map.Entry<String, Optional<Version>> key :
+          local.store().barrier().read(() -> versions(product)).entrySet()) {
+        readOrReport(new Key(product, key.getKey()), key.getValue()).ifPresent(this::export);
       }
     }
     if (exported > 0) {
@@ -74,9 +80,26 @@ public final class ExportCommand {
     return ExitStatus.DONE;
   }
 
-  private Optional<Update> readOrReport(Key key) throws InterruptedException {
+  private Map<String, Optional<Version>> versions(String product) throws InterruptedException {
+    Map<String, Optional<Version>> versions = new TreeMap<>();
+    for (String name : local.store().names(product)) {
+      versions.put(name, local.store().published(new Key(product, name)));
+    }
+    return versions;
+  }
+
+  private Optional<Update> readOrReport(Key key, Optional<Version> chosen)
+      throws InterruptedException {
     try {
-      return read(key);
+      Optional<Update> newest = read(key);
+      if (chosen.isEmpty() || chosen.equals(local.store().published(key))) {
+        return newest;
+      }
+      Optional<JsonObject> content = local.store().content(key, chosen.get());
+      return content.isEmpty() && !chosen.get().deleted()
+          ? newest // The history has already dropped that version.
+          : Optional.of(Update.of(key, chosen.get().number(), content))
+              .filter(ExportCommand::isExported);
     } catch (FailedException | RejectedException | StoreException e) {
       invocation.report(key + " was not exported: " + e.getMessage());
       failed++;
@@ -103,17 +126,22 @@ public final class ExportCommand {
       }
       return Optional.empty();
     }
-    if (update.isDeletion() || isRegisteredMetadata(update)) {
+    if (!isExported(update)) {
       return Optional.empty();
     }
     byte[] unused = update.fileBytes(); // A file that was never published may be too long.
     return Optional.of(update);
   }
 
-  /** Returns whether nodes publish this key automatically, for the services that they run. */
-  private static boolean isRegisteredMetadata(Update update) {
-    return update.key().name().startsWith(SharedMetadata.KEY_PREFIX)
-        && SharedMetadata.of(update.content().orElseThrow()).isRegistered();
+  /**
+   * Returns whether a version belongs in a backup. Nodes publish the metadata of their services.
+   */
+  static boolean isExported(Update update) {
+    String name = update.key().name();
+    return !update.isDeletion()
+        && !NodeMetadata.isKey(name)
+        && !(name.startsWith(SharedMetadata.KEY_PREFIX)
+            && SharedMetadata.of(update.content().orElseThrow()).isRegistered());
   }
 
   private void export(Update update) {

@@ -71,8 +71,12 @@ final class ImportFile implements AutoCloseable {
     return name;
   }
 
-  /** Fails unless the input is a complete export, and returns the number of its entries. */
-  int verify() throws IOException {
+  /**
+   * Fails unless the input is a complete export, and returns the number of its entries.
+   *
+   * @param needsBackup whether to reject an export of Consul, which may cover only a prefix
+   */
+  int verify(boolean needsBackup) throws IOException {
     String invalid =
         "nothing was imported: %s is not in the format of config export or consul kv export: %s; export it again";
     int count = 0;
@@ -84,6 +88,10 @@ final class ImportFile implements AutoCloseable {
               "line %d: expected the fields product, key, version and content, or key, flags and value"
                   .formatted(reader.line());
           throw new FailedException(invalid.formatted(name, problem));
+        }
+        if (needsBackup && !BackupFormat.matches(entry.get())) {
+          throw new FailedException(
+              "nothing was imported: --delete needs a file of config export, because an export of Consul may cover only some keys of a product; omit --delete");
         }
         if (++count > BackupFormat.MAX_KEYS) {
           throw new FailedException(

@@ -63,10 +63,8 @@ final class Assignments {
       throw new RejectedException("has no values; write lines such as NAME=VALUE");
     }
     JsonObject content = UnprocessedContent.reject(JsonObject.ofWritten(values));
-    warnings.forEach(
-        (text, numbers) ->
-            warn.accept(
-                (numbers.size() == 1 ? "line " : "lines ") + Names.of(numbers) + ": " + text));
+    warnings.forEach((text, numbers) ->
+        warn.accept((numbers.size() == 1 ? "line " : "lines ") + Names.of(numbers) + ": " + text));
     return content;
   }
 }

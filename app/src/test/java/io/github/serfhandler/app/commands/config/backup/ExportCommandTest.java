@@ -3,8 +3,8 @@ package io.github.serfhandler.app.commands.config.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
@@ -32,7 +32,7 @@ class ExportCommandTest {
   private void publish(String name) throws InterruptedException {
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
     var unused =
-        new ConfigStore(conf, files, Clock.systemUTC(), 2, line -> {})
+        new LocalStore(conf, files, Clock.systemUTC(), 2, line -> {})
             .apply(Update.of(new Key("shop", name), 2, JsonObject.EMPTY), "test");
   }
 

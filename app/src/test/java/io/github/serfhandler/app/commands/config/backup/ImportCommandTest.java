@@ -213,7 +213,9 @@ class ImportCommandTest {
 
   @Test
   void publishesNothingInADryRun() throws IOException {
-    Run run = importText("[" + WORKERS + "," + GOOD + "]", "--dry-run").assertDone();
+    Run run = importText("[" + WORKERS + "," + GOOD + "]", "--dry-run");
+    assertThat(run.status()).isZero();
+    assertThat(run.err()).contains("takes effect in parts, because this node has no daemon");
     assertThat(run.out())
         .contains("would publish mail/WORKERS version 1", "would publish shop/good version 3");
     cluster.assertNoEvent();

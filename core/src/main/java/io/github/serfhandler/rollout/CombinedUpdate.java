@@ -4,6 +4,7 @@ import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.json.JsonNull;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.util.ArrayList;
@@ -11,23 +12,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * New values for one or more keys of a product that are deployed in a single rolling update.
+ * The changes of one or more keys of a product that are deployed in a single rolling update.
  * Immutable.
  *
  * <p>A message refers to one version of one key, so a set is {@link #asUpdate sent as one update}.
- * A set with one key is sent as that key's update. A larger set is sent as a version of a synthetic
- * key whose content maps key names to values: {@code {"db": {"port": 5433}, "web": {}}}. The
- * synthetic key is never published. The individual keys are, each with the version number of the
- * set.
+ * A set with one value is sent as that key's update. Any other set is sent as a version of a
+ * synthetic key whose content maps key names to values, or to null for a deletion: {@code {"db":
+ * {"port": 5433}, "web": null}}. The synthetic key is never published. The individual keys are,
+ * each with the version number of the set.
+ *
+ * <p>Earlier releases reject a set with a deletion or with more than 500 keys.
  *
  * @param updates the updates, each for a different key
  */
-record ChangeSet(List<Update> updates) {
+public record CombinedUpdate(List<Update> updates) {
   /**
    * Maximum number of keys in a set. Any member can send a set, and a node keeps state for each
    * key.
    */
-  static final int MAX_KEYS = 500;
+  public static final int MAX_KEYS = 10_000;
+
+  /** Maximum total {@link #size} of a set, which leaves room for the version number. */
+  public static final int MAX_BYTES = Update.MAX_FILE_BYTES - 100;
 
   /**
    * The name of the synthetic key in messages. It is not a legal name, so earlier releases reject
@@ -38,13 +44,22 @@ record ChangeSet(List<Update> updates) {
   /** The name of the synthetic key in files. */
   private static final String NAME = ConfigStore.CHANGE_SET;
 
-  ChangeSet {
+  public CombinedUpdate {
     updates = List.copyOf(updates);
   }
 
   /** Returns whether a key is the synthetic key of a multi-key set. */
-  static boolean isMultiKey(Key key) {
+  public static boolean isMultiKey(Key key) {
     return key.name().equals(NAME);
+  }
+
+  /** Returns the number of bytes that an update takes in a set. */
+  public static int size(Update update) {
+    return update.key().name().length() + "\"\":,".length() + value(update).canonical().length;
+  }
+
+  private static JsonValue value(Update update) {
+    return update.content().isPresent() ? update.content().get() : JsonNull.NULL;
   }
 
   /** Returns the name of a key in a message. */
@@ -62,12 +77,12 @@ record ChangeSet(List<Update> updates) {
    *
    * @throws RejectedException if the combined values are too long
    */
-  Update asUpdate(long number) {
-    if (updates.size() == 1) {
+  public Update asUpdate(long number) {
+    if (updates.size() == 1 && !updates.get(0).isDeletion()) {
       return updates.get(0).withNumber(number);
     }
     JsonObject.Builder values = JsonObject.builder();
-    updates.forEach(update -> values.put(update.key().name(), update.content().orElseThrow()));
+    updates.forEach(update -> values.put(update.key().name(), value(update)));
     return Update.of(new Key(updates.get(0).key().product(), NAME), number, values.build());
   }
 
@@ -76,9 +91,9 @@ record ChangeSet(List<Update> updates) {
    *
    * @throws RejectedException if the update is invalid
    */
-  static ChangeSet of(Update update) {
+  static CombinedUpdate of(Update update) {
     if (!isMultiKey(update.key()) || update.isDeletion()) {
-      return new ChangeSet(List.of(update));
+      return new CombinedUpdate(List.of(update));
     }
     JsonObject content = update.content().orElseThrow();
     if (content.size() > MAX_KEYS) {
@@ -86,12 +101,15 @@ record ChangeSet(List<Update> updates) {
     }
     List<Update> parts = new ArrayList<>();
     for (Map.Entry<String, JsonValue> value : content.members().entrySet()) {
-      if (!(value.getValue() instanceof JsonObject part)) {
+      Key key = new Key(update.key().product(), value.getKey());
+      if (value.getValue() instanceof JsonObject part) {
+        parts.add(Update.of(key, update.version().number(), part));
+      } else if (value.getValue().isNull()) {
+        parts.add(Update.ofDeletion(key, update.version().number()));
+      } else {
         throw new RejectedException("a value is not a JSON object");
       }
-      Key key = new Key(update.key().product(), value.getKey());
-      parts.add(Update.of(key, update.version().number(), part));
     }
-    return new ChangeSet(parts);
+    return new CombinedUpdate(parts);
   }
 }

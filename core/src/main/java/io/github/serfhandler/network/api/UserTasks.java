@@ -13,39 +13,29 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /**
- * Runs slow tasks in a separate queue for each user, so that no user waits for the tasks of
- * another. Thread-safe.
- *
- * <p>A queue runs its tasks in order, and has a thread only while it has tasks.
+ * Runs each slow task on its own thread, so that none waits for another, and limits the tasks of
+ * each user. Thread-safe.
  */
-final class UserQueues implements AutoCloseable {
-  private static final class Queue {
-    final ExecutorService executor;
-    int tasks;
-
-    Queue(ExecutorService executor) {
-      this.executor = executor;
-    }
-  }
-
+final class UserTasks implements AutoCloseable {
   private final Scheduler scheduler;
   private final Activity activity;
   private final ToIntFunction<Owner> maxTasks;
   private final int maxUsers;
 
+  /** The number of unfinished tasks of each user that has any. */
   @GuardedBy("this")
-  private final Map<Owner, Queue> queues = new HashMap<>();
+  private final Map<Owner, Integer> running = new HashMap<>();
 
   @GuardedBy("this")
   private boolean isClosed;
 
   /**
-   * Creates the queues without starting any threads.
+   * Creates an instance without starting any threads.
    *
    * @param maxTasks returns the maximum number of unfinished tasks for a user
-   * @param maxUsers how many unprivileged users may have a queue; a trusted user always gets one
+   * @param maxUsers how many unprivileged users may have tasks; a trusted user always may
    */
-  UserQueues(Scheduler scheduler, Activity activity, ToIntFunction<Owner> maxTasks, int maxUsers) {
+  UserTasks(Scheduler scheduler, Activity activity, ToIntFunction<Owner> maxTasks, int maxUsers) {
     this.scheduler = scheduler;
     this.activity = activity;
     this.maxTasks = maxTasks;
@@ -53,32 +43,30 @@ final class UserQueues implements AutoCloseable {
   }
 
   /**
-   * Adds a task to the queue of a user.
+   * Starts a task of a user.
    *
-   * @throws RejectedExecutionException if that queue is full, too many users have one, or this
-   *     object is closed
+   * @throws RejectedExecutionException if the user has too many tasks, too many users have some, or
+   *     this object is closed
    */
   synchronized <T> CompletableFuture<T> submit(Owner user, Supplier<T> task) {
-    Queue known = queues.get(user);
-    boolean isFull = known == null ? !hasRoomFor(user) : known.tasks >= maxTasks.applyAsInt(user);
-    if (isFull || isClosed) {
+    int count = running.getOrDefault(user, 0);
+    if (isClosed || count >= maxTasks.applyAsInt(user) || (count == 0 && !hasRoomFor(user))) {
       throw new RejectedExecutionException();
     }
-    Queue queue =
-        known == null ? new Queue(scheduler.executor(activity, Integer.MAX_VALUE)) : known;
+    ExecutorService thread = scheduler.executor(activity, 1);
     CompletableFuture<T> result =
         CompletableFuture.supplyAsync(
             () -> {
               try {
                 return task.get();
               } finally {
-                finish(user, queue);
+                finish(user);
               }
             },
-            queue.executor);
+            thread);
+    thread.shutdown();
     // Count the task last, because supplyAsync fails if no thread can be started.
-    queue.tasks++;
-    queues.put(user, queue);
+    running.put(user, count + 1);
     return result;
   }
 
@@ -95,17 +83,14 @@ final class UserQueues implements AutoCloseable {
   @GuardedBy("this")
   private boolean hasRoomFor(Owner user) {
     return user.isTrusted()
-        || queues.keySet().stream().filter(other -> !other.isTrusted()).count() < maxUsers;
+        || running.keySet().stream().filter(other -> !other.isTrusted()).count() < maxUsers;
   }
 
-  private synchronized void finish(Owner user, Queue queue) {
-    if (--queue.tasks == 0) {
-      queues.remove(user);
-      queue.executor.shutdown();
-    }
+  private synchronized void finish(Owner user) {
+    running.computeIfPresent(user, (same, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Rejects further tasks; those in the queues still run. */
+  /** Rejects further tasks; those in progress continue. */
   @Override
   public synchronized void close() {
     isClosed = true;

@@ -1,0 +1,43 @@
+package io.github.serfhandler.schedule;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.testing.RecordingLog;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class LocksTest {
+  static Stream<ThrowingCallable> calls() {
+    Program program = Program.of(List.of("true"), Duration.ofMinutes(1));
+    return Stream.of(
+        new Trigger()::fire,
+        Scheduler.SYSTEM.worker(Activity.HISTORY)::signal,
+        () -> new RecordingLog().log(Level.DEBUG, "a line"),
+        () -> new ProgramRunner().run(program, ProgramRunner.NO_INPUT));
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void aCallFailsOnlyUnderALockAndEachTime(ThrowingCallable call) {
+    for (int i = 0; i < 2; i++) {
+      assertThatCode(call).doesNotThrowAnyException();
+      assertThatThrownBy(() -> new Holder().locked(call))
+          .isInstanceOf(AssertionError.class)
+          .hasMessageContaining("Holder.locked");
+    }
+  }
+
+  private static final class Holder {
+    synchronized void locked(ThrowingCallable call) throws Throwable {
+      call.call();
+    }
+  }
+}
