@@ -37,7 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -160,7 +159,7 @@ class NetworkServicesTest {
     try (ServerSocket other = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
       int port = other.getLocalPort();
       failToOpen(port); // Loads classes.
-      Set<Thread> threads = Thread.getAllStackTraces().keySet();
+      List<Thread> threads = threadsInUse();
       int files = openFiles();
       for (int i = 0; i < 3; i++) {
         failToOpen(port);
@@ -168,7 +167,7 @@ class NetworkServicesTest {
       await()
           .pollInSameThread()
           .untilAsserted(() -> {
-            assertThat(threads).containsAll(Thread.getAllStackTraces().keySet());
+            assertThat(threads).containsAll(threadsInUse());
             assertThat(openFiles()).isLessThanOrEqualTo(files);
           });
     }
@@ -179,6 +178,13 @@ class NetworkServicesTest {
       services.apply(listen(port, Map.of("--dns-listen", "127.0.0.1:" + port)));
       await().pollInSameThread().until(() -> services.problems().size() == 2);
     }
+  }
+
+  /** Leaves out the idle threads of the process's pool, which keeps any two of them. */
+  private static List<Thread> threadsInUse() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> !thread.getName().equals("housekeeping"))
+        .toList();
   }
 
   private static int openFiles() {
