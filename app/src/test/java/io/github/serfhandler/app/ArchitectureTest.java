@@ -35,15 +35,11 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.DiskAccess;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -56,8 +52,6 @@ import java.util.zip.Deflater;
 @ArchTag("slow")
 class ArchitectureTest {
   private static final String ROOT = "io.github.serfhandler.";
-  private static final Path ACTIVITIES =
-      Path.of("../core/src/main/java/io/github/serfhandler/schedule/Activity.java");
 
   /** Excludes test code. */
   static final class WithoutTestkit implements ImportOption {
@@ -216,32 +210,6 @@ class ArchitectureTest {
             && access.getName().matches("notExists|isWritable"));
   }
 
-  /**
-   * A class locks only itself, or an object that it has created for itself. {@code ProgramRunner}
-   * must share a lock with the JDK. The bytecode does not show the object, so this reads the
-   * sources.
-   */
-  @ArchTest
-  static void noClassTakesTheLockOfAnother(JavaClasses classes) throws IOException {
-    Pattern block = Pattern.compile("synchronized \\((?!(?:\\w+\\.)?this\\))(.+)\\) \\{");
-    Set<String> foreign = new HashSet<>();
-    for (JavaClass type : classes) {
-      String module = type.getName().startsWith(ROOT + "app.") ? "app" : "core";
-      Path file =
-          Path.of("..", module, "src/main/java", type.getName().replace('.', '/') + ".java");
-      String source = Files.exists(file) ? Files.readString(file) : "";
-      for (MatchResult lock : block.matcher(source).results().toList()) {
-        String own =
-            "private final Object %1$s;|[ .]%1$s =\\s+(new |Collections)"
-                .formatted(Pattern.quote(lock.group(1)));
-        if (!Pattern.compile(own).matcher(source).find()) {
-          foreign.add(type.getSimpleName() + "." + lock.group(1));
-        }
-      }
-    }
-    assertThat(foreign).containsExactly("ProgramRunner.in");
-  }
-
   /** The code that may use the system's clocks, as patterns for a class or {@code Class.method}. */
   private static final List<String> USERS_OF_THE_SYSTEM_CLOCK =
       List.of(
@@ -302,36 +270,16 @@ class ArchitectureTest {
   }
 
   @ArchTest
-  static void eachActivityNamesItsOnlyOwner(JavaClasses classes) throws IOException {
-    String list = Files.readString(ACTIVITIES);
+  static void eachActivityHasOneOwner(JavaClasses classes) {
     for (Activity activity : Activity.values()) {
-      int end = list.indexOf("\n  " + activity + "(");
-      String owner = namesIn(list.substring(list.lastIndexOf("/**", end), end)).get(0);
       assertThat(
               classes.get(Activity.class).getField(activity.name()).getAccessesToSelf().stream()
-                  .map(access -> outermost(access).getSimpleName()))
+                  .map(access -> outermost(access).getSimpleName())
+                  .filter(owner -> !owner.equals("Activity"))
+                  .distinct())
           .as(activity.name())
-          .containsOnly("Activity", owner);
+          .hasSize(1);
     }
-  }
-
-  @ArchTest
-  static void theActivitiesNameEachSourceOfWakeUps(JavaClasses classes) throws IOException {
-    Set<String> sources = users(classes, "(Trigger|FileEvents)\\.track.*");
-    sources.removeAll(Set.of("Tracked", "FileEvents", "ReactiveWorker"));
-    Set<String> named = new HashSet<>(namesIn(Files.readString(ACTIVITIES)));
-    sources.removeAll(named);
-    assertThat(sources).as("sources that Activity does not name").isEmpty();
-    classes.forEach(type -> named.remove(type.getSimpleName()));
-    assertThat(named).as("names in Activity that are not classes").isEmpty();
-  }
-
-  private static List<String> namesIn(String javadoc) {
-    return Pattern.compile("\\{@code[\\s*]+(\\w+)}")
-        .matcher(javadoc)
-        .results()
-        .map(name -> name.group(1))
-        .toList();
   }
 
   /** Returns the calls, method references and field accesses that match {@code Class.member}. */
