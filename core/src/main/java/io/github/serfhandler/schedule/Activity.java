@@ -14,6 +14,7 @@ public enum Activity {
   SERF_LOG("serf-log", Threads.OWN, Disk.ALLOWED),
   CLUSTER_STATUS("cluster-status", Threads.SHARED, Disk.FORBIDDEN),
   STATUS_QUERIES("cluster-status", Threads.SHARED, Disk.ALLOWED),
+  SUSPECTS("cluster-status", Threads.SHARED, Disk.ALLOWED),
   DOWN_REASONS("down-reasons", Threads.SHARED, Disk.ALLOWED),
   REACH("reach", Threads.SHARED, Disk.ALLOWED),
   HISTORY("history", Threads.SHARED, Disk.ALLOWED),

@@ -29,7 +29,7 @@ final class SuspectModule implements AgentModule {
     this.saved = file.read(JsonObject.EMPTY, suspects::restore);
     List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
     context.state().services().registrar().onFailure(suspects::failed);
-    suspects.configure(key ->
+    suspects.configure(replica.store(), key ->
         files.dependsOn(key.toString())
             || replica.store().readers().isWatched(key)
             || rules.stream().anyMatch(one -> one.run().isPresent() && one.match().matches(key)));
@@ -42,12 +42,14 @@ final class SuspectModule implements AgentModule {
     registry.listen(Registry.Stage.CLUSTER, suspects);
     registry.report(
         "suspect changes", Duration.ZERO, suspects.problemChanges(), suspects::problems);
-    registry.onDisk.add(SuspectChanges.FILE, Registry.SPACING, this::update);
-    registry.lifecycle.add(Lifecycle.Part.CLUSTER, this::update);
+    registry.onDisk.add(SuspectChanges.FILE, Registry.SPACING, this::save);
+    registry.lifecycle.add(Lifecycle.Part.CLUSTER, () -> {
+ suspects.flush();
+ save();
+ });
   }
 
-  private void update() {
-    suspects.update(replica.store());
+  private void save() {
     JsonObject next = suspects.json();
     if (!next.equals(saved) || !file.isWritten()) {
       file.write(next.compact() + "\n");

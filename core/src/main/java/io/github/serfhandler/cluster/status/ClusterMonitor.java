@@ -165,7 +165,7 @@ public final class ClusterMonitor
     this.log = log;
     this.reasons = new ReasonQueries(scheduler, agent, budget, log);
     this.reach = new ReachabilityMonitor(scheduler, log);
-    this.suspects = new SuspectChanges(scheduler.clock());
+    this.suspects = new SuspectChanges(scheduler, log);
     this.budget = budget;
     this.schedule = new StatusSchedule(scheduler.nanoTime());
     this.statusAt = schedule.askedAt;
@@ -535,6 +535,7 @@ public final class ClusterMonitor
     queries.close();
     reasons.close();
     reach.close();
+    suspects.close();
     memory.write();
   }
 }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster.status;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -24,10 +23,13 @@ import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.schedule.DiskAccess;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Loop;
 import io.github.serfhandler.schedule.Reactions;
-import io.github.serfhandler.schedule.Trigger;
+import io.github.serfhandler.schedule.Scheduler;
+import io.github.serfhandler.schedule.Tracked;
+import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,15 +43,18 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Names the configuration change that preceded the failure of a service on this node. Thread-safe.
+ * Names the configuration change that preceded the failure of a service on this node. Thread-safe:
+ * a {@link Loop} owns the state, reads the history of the keys, and publishes a {@link Known} value.
  *
  * <p>A change is a suspect if this node began to use it at most 15 minutes before the failure
  * began, and it has not been undone. For example, {@code shop/db} changes at 12:00, and {@code
@@ -61,7 +66,7 @@ import java.util.stream.Collectors;
  * load balancer sees failing requests, and it may not have the configuration, so the node that
  * collects the status passes them on in a {@link SuspectQuery}.
  */
-public final class SuspectChanges implements KeyChange.Listener, SnapshotListener {
+public final class SuspectChanges implements KeyChange.Listener, SnapshotListener, AutoCloseable {
   /** The name of the state file. */
   public static final String FILE = "recent-changes.json";
 
@@ -82,90 +87,105 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   /** Leaves room for the command in a response, even with the longest names. */
   private static final int MAX_REASON = 180;
 
+  /** The minimum time between two reads of the history, which combines a burst of changes. */
+  private static final long READ_SPACING_NANOS = Duration.ofSeconds(1).toNanos();
+
   private record Notification(Key key, Version version, long time, boolean isRenewal) {}
 
+  /** See {@link InstanceLoss}. */
+  private record Loss(String service, long since, long confirmedAt) {}
+
+  /**
+   * The state that other threads read.
+   *
+   * @param changes the changes, newest first
+   * @param products the products that this node receives
+   */
+  private record Known(List<RecentChange> changes, List<Loss> losses, Set<String> products) {}
+
+  private final Scheduler scheduler;
   private final InstantSource clock;
+  private final Loop loop;
+  private final Tracked<Known> known = new Tracked<>(new Known(List.of(), List.of(), Set.of()));
+  private final Tracked<JsonObject> json = new Tracked<>(JsonObject.EMPTY);
+  private volatile Catalog catalog = Catalog.EMPTY;
+  private volatile Predicate<Key> isUsed = key -> false;
 
-  /** Fires for a new version of a key, and when the local instances or the subscription change. */
-  private final Trigger inputs = new Trigger();
+  // Confined to the thread that builds the snapshots.
+  private Set<String> observedProducts = Set.of();
+  private @Nullable Map<String, List<InstanceState>> observedStates;
 
-  private final Trigger recorded = new Trigger();
-
-  @GuardedBy("this")
-  private List<?> observed = List.of();
-
-  @GuardedBy("this")
+  // Confined to the loop.
   private final Deque<Notification> pending = new ArrayDeque<>();
-
-  /** The changes, newest first. */
-  @GuardedBy("this")
   private final List<RecentChange> changes = new ArrayList<>();
-
-  @GuardedBy("this")
   private final Map<String, InstanceLoss> services = new TreeMap<>();
 
   /** When this daemon began to receive each product. */
-  @GuardedBy("this")
   private final Map<String, Long> subscribed = new HashMap<>();
 
-  @GuardedBy("this")
-  private Catalog catalog = Catalog.EMPTY;
+  private @Nullable LocalStore store;
+  private long nextRead;
 
-  private volatile Predicate<Key> isUsed = key -> false;
-
-  SuspectChanges(InstantSource clock) {
-    this.clock = clock;
-    DiskAccess.forbidUnder(this);
+  SuspectChanges(Scheduler scheduler, System.Logger log) {
+    this.scheduler = scheduler;
+    this.clock = scheduler.clock();
+    this.loop = scheduler.loop(Activity.SUSPECTS, log);
+    this.nextRead = scheduler.nanoTime();
   }
 
   /**
-   * Applies new settings, which may retire services.
+   * Applies new settings, which may retire services. The first call starts the loop.
    *
    * @param usedKeys tests whether a file, a rule or a program on this node reacts to a key
    */
-  public synchronized void configure(Predicate<Key> usedKeys) {
+  public void configure(LocalStore next, Predicate<Key> usedKeys) {
     isUsed = usedKeys;
-    services.values().forEach(InstanceLoss::trustRemovals);
+    loop.post(() -> {
+      store = next;
+      services.values().forEach(InstanceLoss::trustRemovals);
+    });
+    loop.start(this::step);
   }
 
   /** Notes that an instance of a service such as {@code shop/web} is removed for a failure. */
-  public synchronized void failed(String service) {
-    services.computeIfAbsent(service, any -> new InstanceLoss()).distrustRemovals(clock.millis());
+  public void failed(String service) {
+    long now = clock.millis();
+    loop.post(() -> services.computeIfAbsent(service, any -> new InstanceLoss()).distrustRemovals(now));
   }
 
   /** Follows the subscription and the local instances. Does not block. */
   @Override
   public void read(Snapshot snapshot) {
-    if (observe(snapshot)) {
-      inputs.fire();
-    }
-  }
-
-  /** Returns whether the local instances or the subscription have changed. */
-  private synchronized boolean observe(Snapshot snapshot) {
     long now = clock.millis();
     boolean hasJoined = catalog.nodes().size() <= 1 && snapshot.catalog().nodes().size() > 1;
     catalog = snapshot.catalog();
-    subscribed.keySet().retainAll(hasJoined ? Set.of() : snapshot.subscription().products());
-    snapshot.subscription().products().forEach(product -> subscribed.putIfAbsent(product, now));
+    Set<String> products = Set.copyOf(snapshot.subscription().products());
+    if (hasJoined || !products.equals(observedProducts)) {
+      observedProducts = products;
+      loop.post(() -> {
+        subscribed.keySet().retainAll(hasJoined ? Set.of() : products);
+        products.forEach(product -> subscribed.putIfAbsent(product, now));
+      });
+    }
     Node self = snapshot.node(snapshot.self()).orElse(null);
     if (self == null || self.status() != MemberStatus.ALIVE) {
-      return false;
+      return;
     }
     Map<String, List<InstanceState>> states = new HashMap<>();
     for (ServiceRegistration one : self.services()) {
-      String name = one.path();
-      services.computeIfAbsent(name, any -> new InstanceLoss());
-      states.computeIfAbsent(name, any -> new ArrayList<>()).addAll(states(self, one));
+      states.computeIfAbsent(one.path(), any -> new ArrayList<>()).addAll(states(self, one));
     }
-    services.forEach((name, loss) -> loss.observe(states.getOrDefault(name, List.of()), now));
-    List<?> next = List.of(states, snapshot.subscription().products());
-    boolean hasChanged = !next.equals(observed);
-    observed = next;
-    return hasChanged;
+    if (!states.equals(observedStates)) {
+      observedStates = states;
+      loop.post(() -> observe(states, now));
+    }
   }
 
-  @GuardedBy("this")
+  private void observe(Map<String, List<InstanceState>> states, long now) {
+    states.keySet().forEach(name -> services.computeIfAbsent(name, any -> new InstanceLoss()));
+    services.forEach((name, loss) -> loss.observe(states.getOrDefault(name, List.of()), now));
+  }
+
   private List<InstanceState> states(Node self, ServiceRegistration service) {
     Reason reason = service.decodedReason();
     InstanceState state = InstanceState.of(self.status(), service, reason);
@@ -183,52 +203,44 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
 
   @Override
   public void changed(Key key, Version version) {
-    add(key, version, /* isRenewal= */ false);
-    if (isUsed.test(key)) {
-      distrustRemovals();
-    }
-  }
-
-  /** Skips the keys for which there is no room, unless they may undo a recorded change. */
-  @Override
-  public void changedTogether(List<KeyChange> set) {
-    Set<Key> known = recordedKeys();
-    for (int i = 0; i < set.size(); i++) {
-      if (i < MAX_CHANGES || known.contains(set.get(i).key())) {
-        set.get(i).sendTo(this);
-      }
-    }
-    if (set.stream().anyMatch(one -> !one.isRenewal() && isUsed.test(one.key()))) {
-      distrustRemovals();
-    }
-  }
-
-  private synchronized Set<Key> recordedKeys() {
-    return changes.stream().map(RecentChange::key).collect(Collectors.toSet());
-  }
-
-  private synchronized void distrustRemovals() {
-    services.values().forEach(loss -> loss.distrustRemovals(clock.millis()));
+    post(List.of(new Notification(key, version, clock.millis(), /* isRenewal= */ false)));
   }
 
   @Override
   public void renewed(Key key, Version version) {
-    add(key, version, /* isRenewal= */ true);
+    post(List.of(new Notification(key, version, clock.millis(), /* isRenewal= */ true)));
   }
 
-  private void add(Key key, Version version, boolean isRenewal) {
-    if (!key.name().startsWith(SharedMetadata.KEY_PREFIX) && queue(key, version, isRenewal)) {
-      inputs.fire();
-    }
+  @Override
+  public void changedTogether(List<KeyChange> set) {
+    long now = clock.millis();
+    post(set.stream().map(one -> new Notification(one.key(), one.version(), now, one.isRenewal())).toList());
   }
 
-  /** Returns whether this node receives the key's product. */
-  private synchronized boolean queue(Key key, Version version, boolean isRenewal) {
-    if (!subscribed.containsKey(key.product())) {
-      return false;
+  private void post(List<Notification> set) {
+    long now = clock.millis();
+    boolean mayRestart = set.stream().anyMatch(one -> !one.isRenewal && isUsed.test(one.key));
+    loop.post(() -> {
+      // There is no room for further keys, unless they may undo a recorded change.
+      Set<Key> recorded = changes.stream().map(RecentChange::key).collect(Collectors.toSet());
+      for (int i = 0; i < set.size(); i++) {
+        if (i < MAX_CHANGES || recorded.contains(set.get(i).key)) {
+          queue(set.get(i));
+        }
+      }
+      if (mayRestart) {
+        services.values().forEach(loss -> loss.distrustRemovals(now));
+      }
+    });
+  }
+
+  private void queue(Notification event) {
+    Key key = event.key;
+    if (key.name().startsWith(SharedMetadata.KEY_PREFIX) || !subscribed.containsKey(key.product())) {
+      return;
     }
     if (changes.stream()
-        .noneMatch(one -> one.key().equals(key) && one.version() == version.number())) {
+        .noneMatch(one -> one.key().equals(key) && one.version() == event.version.number())) {
       services.values().stream().filter(loss -> loss.since() == 0).forEach(InstanceLoss::reset);
     }
     // A key with recorded changes is never skipped, because this version may undo them.
@@ -236,46 +248,50 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
       pending.removeIf(one -> one.key.equals(key));
     }
     if (pending.size() < MAX_CHANGES || changes.stream().anyMatch(one -> one.key().equals(key))) {
-      pending.add(new Notification(key, version, clock.millis(), isRenewal));
+      pending.add(event);
     }
-    return true;
   }
 
-  /** Reads the history of the keys that have changed since the last call. For one thread only. */
-  public void update(LocalStore store) {
-    inputs.track();
-    for (Notification one : takePending()) {
-      try {
-        List<Entry> history = store.history(one.key);
-        boolean isStaged =
-            history.stream().noneMatch(entry -> entry.version().equals(one.version))
-                && store.state(one.key).staged().equals(Optional.of(one.version));
-        record(one, isStaged, history);
-        recorded.fire();
-      } catch (StoreException | RejectedException e) {
-        forget(one.key); // The store reports its own faults.
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      }
+  private long step() throws InterruptedException {
+    if (!pending.isEmpty() && scheduler.nanoTime() - nextRead >= 0) {
+      nextRead = scheduler.nanoTime() + READ_SPACING_NANOS;
+      readHistory();
     }
     expire();
+    publish();
+    if (!pending.isEmpty()) {
+      return Math.max(0, nextRead - scheduler.nanoTime());
+    }
+    return changes.stream()
+        .mapToLong(one -> TimeUnit.MILLISECONDS.toNanos(retention(one)))
+        .min()
+        .orElse(WorkerThread.NEVER);
   }
 
-  private synchronized List<Notification> takePending() {
-    List<Notification> taken = List.copyOf(pending);
-    pending.clear();
-    return taken;
+  private void readHistory() throws InterruptedException {
+    LocalStore current = Objects.requireNonNull(store);
+    for (Notification one = pending.poll(); one != null; one = pending.poll()) {
+      Version version = one.version;
+      try {
+        List<Entry> history = current.history(one.key);
+        boolean isStaged =
+            history.stream().noneMatch(entry -> entry.version().equals(version))
+                && current.state(one.key).staged().equals(Optional.of(version));
+        record(one, isStaged, history);
+      } catch (StoreException | RejectedException e) {
+        forget(one.key); // The store reports its own faults.
+      }
+    }
   }
 
-  private synchronized void forget(Key key) {
+  private void forget(Key key) {
     changes.removeIf(one -> one.key().equals(key));
   }
 
-  private synchronized void record(Notification event, boolean isStaged, List<Entry> history) {
+  private void record(Notification event, boolean isStaged, List<Entry> history) {
     Key key = event.key;
     long number = event.version.number();
-    Optional<RecentChange> known =
+    Optional<RecentChange> earlier =
         changes.stream().filter(one -> one.key().equals(key) && one.version() == number).findAny();
     changes.removeIf(one -> one.key().equals(key) && one.type() == RecentChange.Type.STAGED);
     List<Long> kept = history.stream().map(one -> one.version().number()).toList();
@@ -286,7 +302,7 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
     List<Entry> older = history.stream().filter(one -> one.version().number() < number).toList();
     List<Long> same = withContent(older, event.version);
     long previous = older.isEmpty() ? RecentChange.NONE : older.get(0).version().number();
-    boolean isRecorded = known.filter(one -> one.type() != RecentChange.Type.STAGED).isPresent();
+    boolean isRecorded = earlier.filter(one -> one.type() != RecentChange.Type.STAGED).isPresent();
     if ((entry.isEmpty() && !isStaged) || isRecorded || same.contains(previous)) {
       return;
     }
@@ -300,7 +316,7 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
       isRollback =
           changes.removeIf(one -> one.key().equals(key) && one.previous() == RecentChange.NONE);
     }
-    if (known.isPresent()
+    if (earlier.isPresent()
         || (!event.isRenewal && (entry.isEmpty() || isNew(event, entry.get(), older)))) {
       boolean isFromSource = entry.filter(Entry::isFromStore).isPresent();
       RecentChange.Type ordinary =
@@ -315,7 +331,7 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
           new RecentChange(
               key,
               number,
-              known.map(RecentChange::time).orElse(event.time),
+              earlier.map(RecentChange::time).orElse(event.time),
               previous,
               isRollback ? RecentChange.Type.ROLLBACK : ordinary,
               entry.map(one -> ChangeSetId.author(one.authorship())).orElse("")));
@@ -331,7 +347,6 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   }
 
   /** Returns whether a version has just been published, as far as this node can tell. */
-  @GuardedBy("this")
   private boolean isNew(Notification event, Entry entry, List<Entry> older) {
     long start = subscribed.getOrDefault(event.key.product(), event.time);
     if (!isStoredSince(entry, event.time - NOTIFICATION_MILLIS)) {
@@ -347,54 +362,71 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
     return entry.time().compareTo(Instant.ofEpochSecond(time / 1000).toString()) >= 0;
   }
 
-  private synchronized void expire() {
-    long now = clock.millis();
-    changes.removeIf(one -> isDue(one.time() + RETENTION_MILLIS + 1 - now));
+  private void expire() {
+    changes.removeIf(one -> retention(one) <= 0);
     changes.subList(Math.min(changes.size(), MAX_CHANGES), changes.size()).clear();
     for (InstanceLoss loss : services.values()) {
       // A loss without a suspect becomes the baseline, so that it does not hide a later one.
       if (pending.isEmpty()
-          && (changes.isEmpty() || (loss.since() > 0 && before(loss.since()).isEmpty()))) {
+          && (changes.isEmpty() || (loss.since() > 0 && before(changes, loss.since()).isEmpty()))) {
         loss.reset();
       }
     }
     services.values().removeIf(InstanceLoss::isUnused);
   }
 
-  private static boolean isDue(long remainingMillis) {
-    return Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(remainingMillis));
+  /** Returns the milliseconds until a change is forgotten. */
+  private long retention(RecentChange change) {
+    return change.time() + RETENTION_MILLIS + 1 - clock.millis();
   }
 
-  @GuardedBy("this")
-  private List<RecentChange> before(long failure) {
+  private void publish() {
+    List<Loss> losses = new ArrayList<>();
+    services.forEach((name, loss) -> {
+      if (loss.since() > 0) {
+        losses.add(new Loss(name, loss.since(), loss.confirmedAt()));
+      }
+    });
+    known.set(new Known(List.copyOf(changes), losses, Set.copyOf(subscribed.keySet())));
+    json.set(
+        changes.isEmpty()
+            ? JsonObject.EMPTY
+            : JsonObject.builder()
+                .put("changes", Json.toArray(changes, RecentChange::json))
+                .put("services", Json.toObject(services, InstanceLoss::json))
+                .build());
+  }
+
+  private static List<RecentChange> before(List<RecentChange> changes, long failure) {
     return changes.stream()
         .filter(one -> one.time() <= failure && failure - one.time() <= WINDOW_MILLIS)
         .toList();
   }
 
-  synchronized boolean hasChanges() {
-    return !changes.isEmpty();
+  boolean hasChanges() {
+    return !known.get().changes.isEmpty();
   }
 
   /** Returns a note for each local service that has lost instances after a change. */
-  public synchronized List<Problem> problems() {
+  public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
-    for (Map.Entry<String, InstanceLoss> service : services.entrySet()) {
-      long since = service.getValue().since();
-      if (since > 0 && isDue(service.getValue().confirmedAt() - clock.millis())) {
-        explain(service.getKey(), since, subscribed.keySet()).ifPresent(problems::add);
+    Known now = known.get();
+    for (Loss loss : now.losses) {
+      if (Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(loss.confirmedAt - clock.millis()))) {
+        explain(loss.service, loss.since, now.changes, now.products).ifPresent(problems::add);
       }
     }
     return problems;
   }
 
   public Input problemChanges() {
-    return Input.anyOf(inputs, recorded);
+    return known;
   }
 
   /** Responds to a query. Any instance may be the failing one, so all must have the product. */
-  public synchronized byte[] answer(SuspectQuery query) {
-    Set<String> common = new HashSet<>(subscribed.keySet());
+  public byte[] answer(SuspectQuery query) {
+    Known now = known.get();
+    Set<String> common = new HashSet<>(now.products);
     for (Node node : catalog.nodes()) {
       if (node.status() == MemberStatus.ALIVE && query.concerns(node)) {
         common.removeIf(
@@ -402,7 +434,7 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
       }
     }
     List<Problem> found =
-        explain(query.service(), query.since(), common).stream()
+        explain(query.service(), query.since(), now.changes, common).stream()
             .map(one -> one.because(SafeText.shorten(one.reason(), MAX_REASON)))
             .toList();
     return NodeStatus.of("", found, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
@@ -413,10 +445,9 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
     return service.startsWith(product + "/");
   }
 
-  @GuardedBy("this")
-  private Optional<Problem> explain(String service, long since, Set<String> products) {
+  private static Optional<Problem> explain(String service, long since, List<RecentChange> changes, Set<String> products) {
     List<RecentChange> suspects =
-        before(since).stream()
+        before(changes, since).stream()
             .filter(one -> products.contains(one.key().product()))
             .sorted(Comparator.comparing(one -> !isOf(service, one.key().product())))
             .toList();
@@ -443,23 +474,37 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   }
 
   /** Returns the content of the state file, which is constant while there are no changes. */
-  public synchronized JsonObject json() {
-    if (changes.isEmpty()) {
-      return JsonObject.EMPTY;
-    }
-
-    return JsonObject.builder()
-        .put("changes", Json.toArray(changes, RecentChange::json))
-        .put("services", Json.toObject(services, InstanceLoss::json))
-        .build();
+  public JsonObject json() {
+    return json.get();
   }
 
-  /** Adopts the {@link #json} of an earlier process and returns it. A reload adopts nothing. */
-  public synchronized JsonValue restore(JsonValue saved) {
-    if (catalog.nodes().isEmpty() && changes.isEmpty() && saved.member("changes").isPresent()) {
+  /** Waits until {@link #json} includes all changes so far. */
+  public void flush() {
+    try {
+      loop.call(() -> {
+        nextRead = scheduler.nanoTime();
+        return step();
+      });
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Adopts the {@link #json} of an earlier process and returns it. After the first {@link
+   * #configure}, as in a reload, it adopts nothing.
+   */
+  public JsonValue restore(JsonValue saved) {
+    if (!loop.isStarted() && saved.member("changes").isPresent()) {
       changes.addAll(Json.toList(saved.required("changes"), RecentChange::parse));
       services.putAll(Json.toMap(saved.required("services"), InstanceLoss::parse));
+      publish();
     }
     return saved;
+  }
+
+  @Override
+  public void close() {
+    loop.close();
   }
 }

@@ -22,11 +22,13 @@ import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LocalStore;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.discovery.FailedMembers;
+import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -37,10 +39,14 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.rollout.Window;
+import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testing.VirtualTime;
 import io.github.serfhandler.testkit.ManualClock;
 import java.lang.reflect.Field;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -213,7 +219,8 @@ class QuerySizeTest {
             NUMBER - 1,
             RecentChange.Type.PUBLISHED,
             "root@" + NAME);
-    SuspectChanges suspects = new SuspectChanges(ManualClock.create());
+    ManualClock clock = ManualClock.create();
+    SuspectChanges suspects = new SuspectChanges(new Scheduler(clock, new VirtualTime()), new RecordingLog());
     JsonValue unused =
         suspects.restore(
             JsonObject.builder()
@@ -228,6 +235,8 @@ class QuerySizeTest {
             Map.of(),
             Map.of(),
             ProductSubscription.of(List.of(NAME), List.of())));
+    suspects.configure(new LocalStore(Path.of("unused"), new FileStore(clock, notice -> {}), clock, 10, notice -> {}), key -> true);
+    suspects.flush();
     assertThat(received(Queries.SUSPECT, suspects.answer(sent(Queries.SUSPECT, query))).problems())
         .singleElement()
         .returns(change.remedy(), Problem::remedy)

@@ -21,6 +21,9 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.schedule.Scheduler;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testing.VirtualTime;
 import io.github.serfhandler.testkit.ManualClock;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,17 +51,24 @@ class SuspectChangesTest {
 
   @TempDir Path folder;
   private final ManualClock clock = ManualClock.create();
-  private SuspectChanges suspects = new SuspectChanges(clock);
+  private final VirtualTime time = new VirtualTime();
+  private final RecordingLog log = new RecordingLog();
+  private SuspectChanges suspects = new SuspectChanges(new Scheduler(clock, time), log);
   private Catalog catalog = Catalog.EMPTY;
   private LocalStore store;
 
   @BeforeEach
   void startWithAnOldValue() throws InterruptedException {
     store = new LocalStore(folder, new FileStore(clock, notice -> {}), clock, 10, notice -> {});
-    suspects.configure(DB::equals);
+    suspects.configure(store, DB::equals);
     see("", UP);
     publish(1, "good");
     pass(3600);
+  }
+
+  @AfterEach
+  void hasLoggedNoError() {
+    assertThat(log.lines()).isEmpty();
   }
 
   private void see(String reason, String... tags) {
@@ -82,8 +93,9 @@ class SuspectChangesTest {
   }
 
   private void pass(long seconds) {
+    time.runDue();
     clock.advance(Duration.ofSeconds(seconds));
-    suspects.update(store);
+    time.pass(Duration.ofSeconds(seconds));
   }
 
   private static Update update(Key key, long number, String value) {
@@ -104,9 +116,12 @@ class SuspectChangesTest {
   }
 
   private void restart() {
+    suspects.flush();
+    suspects.close();
     JsonObject saved = suspects.json();
-    suspects = new SuspectChanges(clock);
+    suspects = new SuspectChanges(new Scheduler(clock, time), log);
     assertThat(suspects.restore(saved)).isEqualTo(saved);
+    suspects.configure(store, DB::equals);
   }
 
   private String report() {
@@ -172,7 +187,7 @@ class SuspectChangesTest {
   @Test
   void ignoresAServiceThatWasRemovedFromTheSettings() throws InterruptedException {
     publish(2, "unrelated");
-    suspects.configure(DB::equals);
+    suspects.configure(store, DB::equals);
     assertThat(failCheck()).as("it is still in the settings").endsWith("--to=1");
     see("");
     assertThat(report()).isEmpty();
@@ -353,12 +368,22 @@ class SuspectChangesTest {
   }
 
   @Test
+  void savesAChangeThatDirectlyPrecedesAStop() throws InterruptedException {
+    suspects.changed(DB, store.newest(DB).orElseThrow());
+    time.runDue(); // The next read of the history is not due for a second.
+    Update bad = update(DB, 2, "bad");
+    assertThat(store.apply(bad, "event").result()).isEqualTo(UpdateResult.Result.APPLIED);
+    suspects.changed(DB, bad.version());
+    restart();
+    see("", UP);
+
+    assertThat(failCheck()).contains("shop/db was changed to version 2");
+  }
+
+  @Test
   void runsOnlyForLocalChangesAndDeadlines() throws InterruptedException {
     ObservedTask<JsonObject> saved =
-        new ObservedTask<>(() -> {
-          suspects.update(store);
-          return suspects.json();
-        });
+        new ObservedTask<>(suspects::json);
     ObservedTask<List<Problem>> shown =
         new ObservedTask<>(suspects.problemChanges(), suspects::problems);
     see("", UP);
