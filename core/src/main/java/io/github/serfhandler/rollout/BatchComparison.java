@@ -213,9 +213,12 @@ final class BatchComparison {
             || recent.unanswered() > recent.completed().failed()
             || (one.wasUnanswered() && recent.completed().failed() == 0);
     Effect effect = isSlow ? Effect.SLOW : Effect.ERRORS;
+    FailureRate own = effect.rate(one.history.between(times.stagedAt(now), now));
+    FailureRate reference = baseline.reference(effect, past);
     // A cold instance responds late, and one that hangs does not respond at all.
     boolean hangs =
         times.warmMillis() >= LASTING_SECONDS * 1000L
+            && own.share() > reference.share()
             && one.history.between(now - LASTING_SECONDS * SECOND, now).succeeded() == 0;
     Finding finding =
         new Finding(
@@ -223,8 +226,8 @@ final class BatchComparison {
             service,
             effect,
             Optional.of(one.alias()),
-            effect.rate(one.history.between(times.stagedAt(now), now)),
-            baseline.reference(effect, past),
+            own,
+            reference,
             FailureRate.NONE,
             /* isCompared= */ true);
     boolean isLate = isSlow && one.isOutlier() && !accepted.contains(service, effect);

@@ -2,6 +2,7 @@ package io.github.serfhandler.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.haproxy.Balance;
 import io.github.serfhandler.haproxy.traffic.SimulatedCapacity.Excess;
 import io.github.serfhandler.rollout.Scenario.Disturbance;
 import io.github.serfhandler.rollout.Scenario.Fault;
@@ -132,6 +133,23 @@ class RolloutScenarioTest {
     behindBalancer(2);
     scenario.oldIsCached = true;
     scenario.slowdown = 20;
+
+    assertThat(run()).matches(Result::isPublished);
+  }
+
+  @Test
+  void doesNotBlameTheValueForAQueueThatWasLongerBefore() {
+    scenario.seed = 796;
+    scenario.nodes = 3;
+    scenario.start = 2;
+    scenario.coldStart = 40;
+    scenario.balancers = 2;
+    scenario.zones = 3;
+    scenario.balance = Balance.SOURCE;
+    scenario.latencyMillis = 300;
+    scenario.capacity = 13;
+    scenario.excess = Excess.QUEUE;
+    scenario.disturbances.add(Disturbance.BALANCER_RELOAD);
 
     assertThat(run()).matches(Result::isPublished);
   }
