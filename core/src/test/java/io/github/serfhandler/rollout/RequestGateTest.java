@@ -44,17 +44,12 @@ class RequestGateTest {
     cluster = new SimulatedRollout(instances, 1, 1);
     cluster.shortestRestart = 0;
     cluster.longestRestart = 1;
-    balancer = new SimulatedBalancer("shop/service0", instances, rate);
+    balancer = new SimulatedBalancer(cluster, "shop/service0", instances, rate);
     watches = new UpdateWatches();
     host = new SimulatedHost("node0", cluster);
     host.balancer =
         query -> Optional.of(watches.report(query, List.of(balancer.traffic), cluster.now));
-    pass(Duration.ofMinutes(1));
-  }
-
-  private void pass(Duration time) {
-    cluster.runTo(cluster.now + time.toNanos());
-    balancer.runTo(cluster.now);
+    cluster.pass(Duration.ofMinutes(1));
   }
 
   private boolean isUpdated(int instance) {
@@ -88,7 +83,7 @@ class RequestGateTest {
     for (Optional<Duration> pause = coordinator.step();
         pause.isPresent();
         pause = coordinator.step()) {
-      pass(pause.get());
+      cluster.pass(pause.get());
     }
     if (coordinator.rollout().failure().isEmpty()) {
       cluster.nodes.forEach(node -> node.publish(update.version()));
@@ -134,7 +129,7 @@ class RequestGateTest {
   void rollsBackABadValueWhoseEjectionIsUndone(double errors) throws Exception {
     start(2, 60);
     balancer.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.SHED, 36, 36);
-    pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     balancer.errors = instance -> isUpdated(instance) ? errors : 0;
     assertRolledBackAtTheCanary(update());
     assertThat(balancer.problems()).contains(ProblemCode.SERVICE_OVERLOADED);
@@ -148,7 +143,7 @@ class RequestGateTest {
       start(2, 20);
       balancer.capacities = SimulatedCapacity.of(SimulatedCapacity.Excess.SHED, first, second);
       balancer.rate = 60;
-      pass(Duration.ofSeconds(120 + delay));
+      cluster.pass(Duration.ofSeconds(120 + delay));
       assertThat(update().rollout().failure()).as("after %d s", delay).isEmpty();
     }
   }
@@ -201,9 +196,9 @@ class RequestGateTest {
     start(3, rate);
     balancer.errors = instance -> isUpdated(instance) ? 1 : 0;
     assertRolledBackAtTheCanary(update());
-    pass(Duration.ofSeconds(pause));
+    cluster.pass(Duration.ofSeconds(pause));
     assertRolledBackAtTheCanary(update());
-    pass(Duration.ofSeconds(15));
+    cluster.pass(Duration.ofSeconds(15));
     assertThat(balancer.problems()).isEmpty();
   }
 
@@ -255,7 +250,7 @@ class RequestGateTest {
     for (int broken : List.of(0, 1, 2)) {
       start(3, rate);
       balancer.errors = instance -> instance == broken ? errors : 0;
-      pass(Duration.ofSeconds(seconds));
+      cluster.pass(Duration.ofSeconds(seconds));
       for (int i = 0; i < 20; i++) {
         assertThat(update().rollout().failure()).isEmpty();
       }
@@ -342,7 +337,7 @@ class RequestGateTest {
     start(3, 30);
     balancer.errors =
         instance -> balancer.now < end * SECOND ? 1 : isUpdated(instance) ? errors : 0;
-    pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertThat(update().rollout().failureKind())
         .isEqualTo(isPublished ? Optional.empty() : Optional.of(Rollout.FailureKind.INCONCLUSIVE));
     assertThat(cluster.now).isGreaterThan(220 * SECOND);
@@ -352,7 +347,7 @@ class RequestGateTest {
   void publishesAFixThatWorksOnlyOnceAllNodesHaveIt() throws Exception {
     start(3, 30);
     balancer.errors = instance -> cluster.tried.size() < 3 ? 1 : 0;
-    pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertThat(update().rollout().failure()).isEmpty();
   }
 
@@ -362,7 +357,7 @@ class RequestGateTest {
     balancer.errors = instance -> isUpdated(instance) ? 0 : 0.5;
     balancer.delaySeconds = 2;
     balancer.delays = instance -> isUpdated(instance) ? 0.5 : 0;
-    pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     RolloutCoordinator coordinator = update();
     assertThat(coordinator.rollout().failure()).isEmpty();
     assertThat(coordinator.verification().gaps())
@@ -374,7 +369,7 @@ class RequestGateTest {
   void anOutageThatEndsByItselfDoesNotExcuseABadValue() throws Exception {
     start(3, 30);
     balancer.errors = instance -> cluster.tried.isEmpty() ? 1 : isUpdated(instance) ? 0.3 : 0;
-    pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertRolledBackAtTheCanary(update());
   }
 
@@ -411,7 +406,7 @@ class RequestGateTest {
   void acceptsAnEarlierOutlierThatTheUpdateRestarts(int broken) throws Exception {
     start(3, 30);
     balancer.errors = instance -> instance == broken ? 1 : 0;
-    pass(Duration.ofSeconds(35));
+    cluster.pass(Duration.ofSeconds(35));
     host.balancer =
         query -> {
           if (isUpdated(broken) && secondsUpdated(broken) == 0) {
@@ -487,7 +482,7 @@ class RequestGateTest {
   void choosesACanaryThatGetsRequests(int used) throws Exception {
     start(4, 30);
     IntStream.range(0, 4).filter(i -> i != used).forEach(balancer.outOfRotation::add);
-    pass(Duration.ofSeconds(2));
+    cluster.pass(Duration.ofSeconds(2));
     assertThat(update().rollout().batches())
         .hasSize(4)
         .first()
@@ -587,7 +582,7 @@ class RequestGateTest {
   void namesAServiceWhoseRequestsAvoidTheCanary(int rate, boolean isSticky, boolean isNamed)
       throws Exception {
     start(3, rate);
-    SimulatedBalancer other = new SimulatedBalancer("shop/other", 3, 300);
+    SimulatedBalancer other = new SimulatedBalancer(cluster, "shop/other", 3, 300);
     balancer.errors =
         instance -> {
           if (isSticky && isUpdated(instance) && cluster.tried.size() == 1) {
@@ -596,11 +591,7 @@ class RequestGateTest {
           return 0;
         };
     host.balancer =
-        query -> {
-          other.runTo(cluster.now);
-          return Optional.of(
-              watches.report(query, List.of(balancer.traffic, other.traffic), cluster.now));
-        };
+        query -> Optional.of(watches.report(query, List.of(balancer.traffic, other.traffic), cluster.now));
     RolloutCoordinator coordinator = update();
     Rollout.Batch canary = coordinator.rollout().batches().get(0);
     assertThat(coordinator.rollout().failure()).isEmpty();

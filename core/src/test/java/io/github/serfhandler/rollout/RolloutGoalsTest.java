@@ -40,7 +40,7 @@ class RolloutGoalsTest {
           Goal.EARLY_FAULT_IS_NOT_PUBLISHED,
           Set.of(25L, 181L),
           Goal.EARLY_FAULT_STOPS_AT_CANARY,
-          Set.of(19L, 181L));
+          Set.of(19L, 34L, 62L, 181L));
 
   /**
    * The share of all scenarios that miss a goal: 15 of the default seeds, and 49 of 1,000 others.

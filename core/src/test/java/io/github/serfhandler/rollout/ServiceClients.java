@@ -37,6 +37,8 @@ final class ServiceClients {
   private final SimulatedRollout cluster;
   private final int instances;
   private final Deque<Totals> minute = new ArrayDeque<>();
+  private long sentBefore;
+  private long servedBefore;
 
   ServiceClients(
       String service,
@@ -54,19 +56,16 @@ final class ServiceClients {
             .map(it -> new Peak(it.begin(), it.end(), it.ramp(), it.rate() * instances))
             .toList();
     clients =
-        new SimulatedClients(scenario.rate * instances, scaled, backends, cluster.random.split());
+        new SimulatedClients(cluster, scenario.rate * instances, scaled, backends, cluster.random.split());
     clients.size = scenario.clients;
   }
 
-  /** Sends the requests of the last second. */
+  /** Judges the requests of the last second. */
   void step() {
-    long sentBefore = clients.sent;
-    long servedBefore = clients.served;
-    backends.forEach(SimulatedBalancer::checkPorts);
-    clients.runTo(cluster.now);
-    backends.forEach(one -> one.runTo(cluster.now));
     sent = clients.sent - sentBefore;
     served = clients.served - servedBefore;
+    sentBefore = clients.sent;
+    servedBefore = clients.served;
     cluster.trace.accept("clients of " + service + ": " + served + " of " + sent + " served");
     boolean isOut =
         backends.stream()

@@ -110,7 +110,7 @@ final class ServingCluster implements AutoCloseable {
   }
 
   private SimulatedBalancer addBackend(ServingNode node, String service) {
-    SimulatedBalancer backend = new SimulatedBalancer("shop/" + service, cluster.random.split());
+    SimulatedBalancer backend = new SimulatedBalancer(cluster, 0, "shop/" + service, cluster.random.split());
     backend.balance = scenario.balance;
     if (scenario.cookieSeconds > 0) {
       backend.hasCookies = true;
@@ -142,6 +142,10 @@ final class ServingCluster implements AutoCloseable {
     return scenario.oldIsCached && usual == Outcome.OK ? Outcome.REDIRECT : usual;
   }
 
+  void portChanged() {
+    services.forEach(one -> one.backends.forEach(SimulatedBalancer::checkPorts));
+  }
+
   boolean failsChecks() {
     return isDependencyDown && scenario.checksUseDependency;
   }
@@ -152,10 +156,9 @@ final class ServingCluster implements AutoCloseable {
     nodes.forEach(node -> node.processes.forEach(one -> one.settle(isNew)));
   }
 
-  /** Serves the requests of the last second, and updates the load balancers. */
+  /** Judges the requests of the last second, and updates the load balancers. */
   private void serve() {
     for (ServiceClients one : services) {
-      unusable = 0;
       one.step();
       if (one.service.equals(CALLED) && one.sent > 0) {
         callerErrors = 1 - (double) (one.served - unusable) / one.sent;
@@ -164,6 +167,7 @@ final class ServingCluster implements AutoCloseable {
         one.recordOutage();
       }
     }
+    unusable = 0;
     harmedByTime.put(cluster.now, harmed);
     Catalog catalog = host.catalog();
     for (int i = 0; i < discoveries.size(); i++) {

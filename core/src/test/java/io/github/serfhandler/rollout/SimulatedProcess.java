@@ -146,6 +146,7 @@ final class SimulatedProcess implements SimulatedApplication {
 
   void listen() {
     isUp = true;
+    world.portChanged();
     cluster.trace.accept(node.name + " starts " + id);
     if (scenario.registration != Registration.SETTINGS) {
       node.register(definition());
@@ -197,6 +198,7 @@ final class SimulatedProcess implements SimulatedApplication {
       boolean unused = registrar.deregister(id);
     }
     isUp = false;
+    world.portChanged();
     cluster.trace.accept(node.name + " stops " + id);
   }
 

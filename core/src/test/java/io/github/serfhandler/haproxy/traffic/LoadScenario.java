@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.haproxy.Balance;
 import io.github.serfhandler.haproxy.traffic.SimulatedCapacity.Excess;
 import io.github.serfhandler.haproxy.traffic.SimulatedClients.Peak;
+import io.github.serfhandler.testing.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -111,24 +112,24 @@ public record LoadScenario(
    *     SimulatedBalancer#onStep}
    */
   public double run(Consumer<SimulatedBalancer> setup) {
+    VirtualTime time = new VirtualTime();
     SplittableRandom random = new SplittableRandom(~seed);
     List<SimulatedCapacity> shared =
         capacities.stream().map(it -> new SimulatedCapacity(it, excess, timeout)).toList();
     List<SimulatedBalancer> all =
-        IntStream.range(0, balancers).mapToObj(i -> balancer(shared, random.split())).toList();
+        IntStream.range(0, balancers).mapToObj(i -> balancer(time, shared, random.split())).toList();
     all.forEach(setup);
-    SimulatedClients clients = new SimulatedClients(rate, peaks, all, random);
-    clients.runTo(SECONDS * SECOND);
+    SimulatedClients clients = new SimulatedClients(time, rate, peaks, all, random);
+    time.runTo(SECONDS * SECOND);
     return 100.0 * (clients.sent - clients.served) / clients.sent;
   }
 
-  private SimulatedBalancer balancer(List<SimulatedCapacity> shared, SplittableRandom random) {
-    SimulatedBalancer balancer = new SimulatedBalancer("shop/web", random);
+  private SimulatedBalancer balancer(VirtualTime time, List<SimulatedCapacity> shared, SplittableRandom random) {
+    SimulatedBalancer balancer = new SimulatedBalancer(time, random.nextLong(SECOND), "shop/web", random);
     balancer.route(
         IntStream.range(0, shared.size())
             .mapToObj(i -> Fixtures.instance("node" + i, "10.0.0." + (i + 1), 80))
             .toList());
-    balancer.now = random.nextLong(SECOND);
     balancer.capacities = shared;
     balancer.balance = balance;
     balancer.hasCookies = hasCookies;

@@ -9,6 +9,7 @@ import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Outcome;
 import io.github.serfhandler.haproxy.traffic.SimulatedApplication.Response;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.VirtualTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -30,8 +31,8 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * One backend of a load balancer with its clients, in virtual time. It takes samples at the
- * intervals of the real one.
+ * One backend of a load balancer with its clients. Its samples are events in {@link VirtualTime},
+ * at the intervals of the real one.
  *
  * <p>With {@link SimulatedClients} or {@link #capacities}, each request is routed by {@link
  * #balance}. Otherwise the requests of a sample are spread evenly, for tests that need exact
@@ -144,6 +145,8 @@ public final class SimulatedBalancer {
   public int delaySeconds = 30;
   public boolean isEjecting = true;
   public double rate;
+
+  /** The time of the last sample. */
   public long now;
 
   /** The instances that have ever been ejected. */
@@ -155,6 +158,7 @@ public final class SimulatedBalancer {
   public long ended;
   public long failed;
 
+  private final VirtualTime events;
   private final String service;
   private final List<Server> servers = new ArrayList<>();
   private final SplittableRandom random;
@@ -176,11 +180,11 @@ public final class SimulatedBalancer {
    * on.
    */
   public SimulatedBalancer(int size, double rate) {
-    this("shop/web", size, rate);
+    this(new VirtualTime(), "shop/web", size, rate);
   }
 
-  public SimulatedBalancer(String service, int size, double rate) {
-    this(service, new SplittableRandom(1));
+  public SimulatedBalancer(VirtualTime events, String service, int size, double rate) {
+    this(events, events.now, service, new SplittableRandom(1));
     this.rate = rate;
     route(
         IntStream.range(0, size)
@@ -188,11 +192,14 @@ public final class SimulatedBalancer {
             .toList());
   }
 
-  /** Creates a backend without instances or requests. */
-  public SimulatedBalancer(String service, SplittableRandom random) {
+  /** Creates a backend without instances or requests, whose first sample begins at {@code start}. */
+  public SimulatedBalancer(VirtualTime events, long start, String service, SplittableRandom random) {
+    this.events = events;
     this.service = service;
     this.random = random;
     traffic = new ServiceTraffic(service, Affinity.NONE);
+    now = start;
+    scheduleSample();
   }
 
   /** Sets the instances in rotation. New ones get the next numbers. */
@@ -245,30 +252,33 @@ public final class SimulatedBalancer {
   }
 
   public void run(long seconds) {
-    runTo(now + seconds * SECOND);
+    events.runTo(now + seconds * SECOND);
   }
 
-  /** Notices the ports that have opened or closed since the last sample. */
+  /** Notices that a port has opened or closed. */
   public void checkPorts() {
     knowsTargets = false;
   }
 
-  /** Takes all samples that are due up to the given time. */
-  public void runTo(long end) {
-    for (long step = interval(); now + step <= end; step = interval()) {
-      due += rate * step / SECOND;
-      int requests = (int) due;
-      due %= 1;
-      if (!capacities.isEmpty()) {
-        random.longs(requests, now, now + step).sorted().forEach(time -> send(time, turn));
-      }
-      now += step;
-      if (capacities.isEmpty() && !hasClients) {
-        spread(requests);
-      }
-      sample();
-      knowsTargets = false;
+  private void scheduleSample() {
+    long step = traffic.isTrialStarting(now) ? SECOND / 5 : SECOND;
+    events.at(now + step, () -> advance(step));
+  }
+
+  private void advance(long step) {
+    due += rate * step / SECOND;
+    int requests = (int) due;
+    due %= 1;
+    if (!capacities.isEmpty()) {
+      random.longs(requests, now, now + step).sorted().forEach(one -> send(one, turn));
     }
+    now += step;
+    if (capacities.isEmpty() && !hasClients) {
+      spread(requests);
+    }
+    sample();
+    knowsTargets = false;
+    scheduleSample();
   }
 
   private void findTargets() {
@@ -365,10 +375,6 @@ public final class SimulatedBalancer {
 
   private int lessBusy(int first, int second, long time) {
     return servers.get(second).openAt(time) < servers.get(first).openAt(time) ? second : first;
-  }
-
-  long interval() {
-    return traffic.isTrialStarting(now) ? SECOND / 5 : SECOND;
   }
 
   private void sample() {

@@ -2,6 +2,7 @@ package io.github.serfhandler.haproxy.traffic;
 
 import static io.github.serfhandler.haproxy.traffic.RequestHistory.SECOND;
 
+import io.github.serfhandler.testing.VirtualTime;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -21,39 +22,33 @@ public final class SimulatedClients {
   /** The requests that have got the right response, or are going to. */
   public long served;
 
+  private final VirtualTime events;
   private final double rate;
   private final List<Peak> peaks;
   private final List<SimulatedBalancer> balancers;
   private final SplittableRandom random;
-  private final long[] sampleAt;
   private double second = 1;
 
   /** Creates clients that together send {@code rate} requests a second outside the peaks. */
   public SimulatedClients(
-      double rate, List<Peak> peaks, List<SimulatedBalancer> balancers, SplittableRandom random) {
+      VirtualTime events, double rate, List<Peak> peaks, List<SimulatedBalancer> balancers, SplittableRandom random) {
+    this.events = events;
     this.rate = rate;
     this.peaks = peaks;
     this.balancers = balancers;
     this.random = random;
-    sampleAt = new long[balancers.size()];
     balancers.forEach(one -> one.hasClients = true);
+    if (rate > 0) {
+      events.at(SECOND, this::send);
+    }
   }
 
-  /** Sends all requests up to the given time. */
-  public void runTo(long end) {
-    while (rate > 0 && second * SECOND < end) {
-      long time = (long) (second * SECOND);
-      int client = random.nextInt(size);
-      int index = client % balancers.size();
-      SimulatedBalancer balancer = balancers.get(index);
-      if (time >= sampleAt[index]) {
-        balancer.runTo(time);
-        sampleAt[index] = balancer.now + balancer.interval();
-      }
-      sent++;
-      served += balancer.send(time, client) ? 1 : 0;
-      second += random.nextExponential() / currentRate();
-    }
+  private void send() {
+    int client = random.nextInt(size);
+    sent++;
+    served += balancers.get(client % balancers.size()).send(events.now, client) ? 1 : 0;
+    second += random.nextExponential() / currentRate();
+    events.at((long) (second * SECOND), this::send);
   }
 
   private double currentRate() {

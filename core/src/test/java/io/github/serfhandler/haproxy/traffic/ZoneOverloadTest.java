@@ -9,6 +9,7 @@ import io.github.serfhandler.discovery.ZoneProblems;
 import io.github.serfhandler.haproxy.traffic.SimulatedCapacity.Excess;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.Sites;
+import io.github.serfhandler.testing.VirtualTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,15 +39,16 @@ class ZoneOverloadTest {
 
   /** A load balancer, which sees its own instance as a1 and the other as b1. */
   private static final class Zone {
-    final SimulatedBalancer balancer = new SimulatedBalancer(2, 0);
+    final SimulatedBalancer balancer;
     final Map<String, Snapshot> snapshots = new HashMap<>();
     final long[] failingUntil = new long[2];
     final int own;
     boolean isFailover;
     int switches;
 
-    Zone(int own, List<SimulatedCapacity> capacities) {
+    Zone(VirtualTime time, int own, List<SimulatedCapacity> capacities) {
       this.own = own;
+      balancer = new SimulatedBalancer(time, "shop/web", 2, 0);
       balancer.capacities = capacities;
       balancer.outOfRotation.add(1 - own);
     }
@@ -93,7 +95,8 @@ class ZoneOverloadTest {
   /** Each zone gets 20 requests a second, and the first instance can serve 30. */
   private static Outcome run(Fault fault, Excess excess, int otherCapacity, boolean mayFailOver) {
     List<SimulatedCapacity> capacities = SimulatedCapacity.of(excess, 30, otherCapacity);
-    List<Zone> zones = List.of(new Zone(0, capacities), new Zone(1, capacities));
+    VirtualTime time = new VirtualTime();
+    List<Zone> zones = List.of(new Zone(time, 0, capacities), new Zone(time, 1, capacities));
     SplittableRandom random = new SplittableRandom(1);
     int sent = 0;
     int failed = 0;
@@ -109,10 +112,9 @@ class ZoneOverloadTest {
       }
       int rate = hasFault && fault == Fault.PEAK ? 120 : 40;
       for (int i = 0; i < rate; i++) {
-        long time = (second + 60) * SECOND + i * SECOND / rate;
-        zones.forEach(zone -> zone.balancer.runTo(time));
+        time.runTo((second + 60) * SECOND + i * SECOND / rate);
         Zone zone = zones.get(random.nextInt(rate) < 20 ? 1 : 0);
-        failed += zone.balancer.send(time, i) ? 0 : 1;
+        failed += zone.balancer.send(time.now, i) ? 0 : 1;
       }
       sent += hasFault ? rate : 0;
       reported += zones.stream().anyMatch(Zone::reportsOverload) ? 1 : 0;
