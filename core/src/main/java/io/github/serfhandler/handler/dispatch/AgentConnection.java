@@ -1,6 +1,5 @@
 package io.github.serfhandler.handler.dispatch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.EventFilter;
 import io.github.serfhandler.client.EventStream;
 import io.github.serfhandler.client.MemberEvent;
@@ -33,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +45,9 @@ import org.jspecify.annotations.Nullable;
  * buffered for the next handlers, and the record of handled events is kept for deduplication.
  *
  * <p>Direct messages and member events, which carry all changes of health, are passed on by the
- * thread that reads from the Serf agent, and never wait in a queue while there is a {@link Reader}.
- * All other events go to the reader's tasks.
+ * thread that reads from the Serf agent while there is a {@link Reader}. All other events go to the
+ * reader's tasks. So do the direct messages that arrived without a reader, and later ones until
+ * those are passed on. Direct messages therefore reach their receiver one at a time, and in order.
  */
 public final class AgentConnection implements AutoCloseable {
   private static final EventFilter FILTER =
@@ -75,20 +76,19 @@ public final class AgentConnection implements AutoCloseable {
   private volatile Runnable opened = () -> {};
   private volatile Consumer<byte[]> messages = payload -> {};
 
-  @GuardedBy("this")
-  private @Nullable EventStream stream;
+  private final AtomicReference<@Nullable EventStream> stream = new AtomicReference<>();
 
   /** The thread that closes the last stream. */
-  @GuardedBy("this")
-  private @Nullable Thread streamCloser;
+  private volatile @Nullable Thread streamCloser;
 
-  @GuardedBy("this")
-  private boolean closed;
-
+  private volatile boolean closed;
   private final EventBuffer buffered;
 
-  /** Ensures that one thread at a time calls the receiver of direct messages. */
-  private final Object receiving = new Object();
+  /**
+   * The last direct message that was left in the stream's queue; null once it has been passed on.
+   * If the stream has dropped it, the next message takes its place.
+   */
+  private final AtomicReference<@Nullable SerfEvent> lastQueued = new AtomicReference<>();
 
   /** The running reader; null while handlers are being replaced. */
   private volatile @Nullable Reader reader;
@@ -145,33 +145,22 @@ public final class AgentConnection implements AutoCloseable {
 
   /** Returns the event stream, opening one if necessary. Called by one thread at a time. */
   private EventStream stream() {
-    synchronized (this) {
-      if (stream != null) {
-        return stream;
-      } else if (closed) {
-        throw new SerfClosedException("the connection to the Serf agent is closed", true, null);
-      }
+    EventStream open = stream.get();
+    if (open != null) {
+      return open;
+    } else if (closed) {
+      throw new SerfClosedException("the connection to the Serf agent is closed", true, null);
     }
     EventStream next = client.stream(FILTER, new Listener());
-    synchronized (this) {
-      stream = next;
-    }
+    stream.set(next);
     deduplicator.opened();
     log.log(Level.DEBUG, "listening to user events and queries");
     return next;
   }
 
-  private synchronized @Nullable EventStream currentStream() {
-    return stream;
-  }
-
   /** Discards a stream that has failed. */
   private void drop() {
-    EventStream ended;
-    synchronized (this) {
-      ended = stream;
-      stream = null;
-    }
+    EventStream ended = stream.getAndSet(null);
     if (ended != null) {
       ended.close();
     }
@@ -183,9 +172,8 @@ public final class AgentConnection implements AutoCloseable {
    * EventStream#close}. The next reader opens a new stream.
    */
   public synchronized boolean finish() {
-    EventStream open = stream;
+    EventStream open = stream.getAndSet(null);
     if (open != null) {
-      stream = null;
       Thread end = DaemonThreads.create("event-stream-end", open::close);
       end.start();
       streamCloser = end;
@@ -196,12 +184,9 @@ public final class AgentConnection implements AutoCloseable {
   /** Closes the stream, as {@link #finish} does, and the client. Idempotent. */
   @Override
   public void close() {
-    Thread end;
-    synchronized (this) {
-      closed = true; // The reader may still be running if the Serf agent hangs.
-      boolean unused = finish();
-      end = streamCloser;
-    }
+    closed = true; // The reader may still be running if the Serf agent hangs.
+    boolean unused = finish();
+    Thread end = streamCloser;
     try {
       if (end != null) {
         end.join(); // Closing the stream has its own timeout.
@@ -215,10 +200,8 @@ public final class AgentConnection implements AutoCloseable {
   /** Passes on a direct message or a member event, and returns false for any other event. */
   private boolean passOn(SerfEvent event) {
     try {
-      if (event instanceof QueryEvent query && query.name().equals(DirectMessages.NAME)) {
-        synchronized (receiving) {
-          messages.accept(query.payload().bytes());
-        }
+      if (event instanceof QueryEvent query && isDirectMessage(query)) {
+        messages.accept(query.payload().bytes());
       } else if (event instanceof MemberEvent) {
         memberAction.run();
       } else {
@@ -228,16 +211,24 @@ public final class AgentConnection implements AutoCloseable {
     } catch (RuntimeException | Error e) {
       log.log(Level.ERROR, "internal error; " + Messages.of(event) + " is lost", e);
     }
+    lastQueued.compareAndSet(event, null);
     return true;
+  }
+
+  private static boolean isDirectMessage(SerfEvent event) {
+    return event instanceof QueryEvent query && query.name().equals(DirectMessages.NAME);
   }
 
   /** Runs on the thread that reads from the Serf agent. Without a reader, events stay queued. */
   private final class Listener implements StreamListener<SerfEvent> {
     @Override
     public boolean intercept(SerfEvent event) {
-      synchronized (receiving) {
-        return reader != null && passOn(event);
+      boolean hasReader = reader != null;
+      if (isDirectMessage(event) && (!hasReader || lastQueued.get() != null)) {
+        lastQueued.set(event);
+        return false;
       }
+      return hasReader && passOn(event);
     }
 
     @Override
@@ -335,8 +326,8 @@ public final class AgentConnection implements AutoCloseable {
      */
     boolean stop() throws InterruptedException {
       isNew.set(false);
-      synchronized (receiving) {
-        reader = reader == this ? null : reader;
+      if (reader == this) {
+        reader = null;
       }
       reading.close();
       delivering.close();
@@ -413,7 +404,7 @@ public final class AgentConnection implements AutoCloseable {
       if (event == null) {
         return WorkerThread.NEVER;
       }
-      EventStream open = currentStream();
+      EventStream open = stream.get();
       if (open == null) {
         return RETRY_NANOS; // Handlers need an open stream to send responses.
       }

@@ -196,6 +196,30 @@ class FakeStreamIT {
   }
 
   @Test
+  void letsNoMessageOvertakeOneThatWasKept() throws InterruptedException {
+    BlockingQueue<String> passed = new LinkedBlockingQueue<>();
+    CountDownLatch entered = new CountDownLatch(1);
+    CompletableFuture<Boolean> memberEvent = new CompletableFuture<>();
+    fixture.connection.onMemberEvent(() -> memberEvent.complete(true));
+    Awaitility.await().until(() -> fixture.handlers.finish(/* last= */ false));
+    fixture.connection.onDirectMessage(
+        () -> {},
+        payload -> {
+          entered.countDown();
+          if (!Thread.currentThread().getName().startsWith("serf-stream-")) {
+            memberEvent.join(); // The stream has then read the second message.
+          }
+          passed.add(new String(payload, UTF_8));
+        });
+    query(1, "node_record", "first");
+    fixture.reload();
+    entered.await();
+    query(2, "node_record", "second");
+    assertThat(agent.push(Records.member("member-join", SELF))).isEqualTo(1);
+    assertThat(List.of(passed.take(), passed.take())).containsExactly("first", "second");
+  }
+
+  @Test
   void servesOtherNodesWhileTheEventBufferIsFull() throws InterruptedException {
     BlockingQueue<String> passed = new LinkedBlockingQueue<>();
     fixture.connection.onDirectMessage(() -> {}, payload -> passed.add(new String(payload, UTF_8)));
