@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A supervised child process, which inherits this process's standard streams and terminal, and its
  * successors after restarts. One thread starts, awaits and stops the process; any thread may
- * forward signals.
+ * forward signals. A signal that arrives during a start goes to the new process.
  *
  * <p>Signals go only to the program itself, because a server shuts down its own workers gracefully.
  * Descendants that remain after it is stopped, as with a shell, are terminated afterwards, so that
@@ -46,6 +47,9 @@ public final class Child {
   private final Set<ProcessHandle> knownDescendants = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Process process;
+
+  /** Completes when the latest start has succeeded or failed. */
+  private volatile CompletableFuture<Boolean> lastStart = CompletableFuture.completedFuture(true);
 
   /** The number of the signal that requested shutdown; 0 if none has. */
   private volatile int endSignal;
@@ -95,14 +99,22 @@ public final class Child {
   }
 
   /** Starts a process, unless a signal has requested shutdown. */
-  synchronized void start(ProcessBuilder builder) {
+  void start(ProcessBuilder builder) {
+    synchronized (this) {
+      if (isShuttingDown()) {
+        return;
+      }
+      lastStart = new CompletableFuture<>();
+    }
     try {
-      process = isShuttingDown() ? process : builder.start();
+      process = builder.start();
       isStopped = false;
     } catch (IOException e) {
       throw command.failure(
           (e.getCause() == null ? e : e.getCause()).getMessage()
               + "; check the file and the resource limits of this process (ulimit -a)");
+    } finally {
+      lastStart.complete(true);
     }
   }
 
@@ -178,7 +190,7 @@ public final class Child {
     forward(signal, signal.equals("INT") && isInForeground());
   }
 
-  private synchronized void forward(String signal, boolean isFromTerminal) {
+  private void forward(String signal, boolean isFromTerminal) {
     noteShutdownSignal(signal);
     // The terminal has already sent the signal to the program, and a second Ctrl-C often means
     // "exit immediately".
@@ -187,13 +199,22 @@ public final class Child {
     }
   }
 
-  private synchronized void noteShutdownSignal(String signal) {
-    // A running program decides what SIGHUP and SIGQUIT mean.
-    if (signal.equals("TERM")
-        || signal.equals("INT")
-        || (signal.equals("HUP") && process == null)
-        || (signal.equals("QUIT") && (isStopped || !isRunning()))) {
-      endSignal = ENDING.getOrDefault(signal, 0);
+  /** Records whether a signal requests shutdown, and waits for a start that is in progress. */
+  private void noteShutdownSignal(String signal) {
+    boolean isEnding = signal.equals("TERM") || signal.equals("INT");
+    synchronized (this) {
+      if (lastStart.isDone()) {
+        // A program that is starting or running decides what SIGHUP and SIGQUIT mean.
+        isEnding |=
+            (signal.equals("HUP") && process == null)
+                || (signal.equals("QUIT") && (isStopped || !isRunning()));
+      }
+      if (isEnding) {
+        endSignal = ENDING.getOrDefault(signal, 0);
+      }
+    }
+    lastStart.join();
+    if (isEnding) {
       collectDescendants();
     }
   }
@@ -207,7 +228,7 @@ public final class Child {
   }
 
   /** Sends a signal, given by number or by name without SIG, if the program is running. */
-  synchronized void send(String signal) {
+  void send(String signal) {
     Process now = process;
     if (now == null || !now.isAlive()) {
       return;

@@ -22,10 +22,10 @@ import io.github.serfhandler.util.Names;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,13 +33,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's view of the programs that the {@code run} command supervises on this node. It reads
  * their {@link Report}s and writes the {@link NodeInfo} for them. It does nothing while the report
- * directory does not exist. Thread-safe.
+ * directory does not exist. Thread-safe, except that {@link #offer} and {@link #writeStatus} are
+ * confined to the main thread.
  */
 public final class SupervisedPrograms implements KeyWatchers {
   /** How long reports are cached. A product's status needs them once for each of its keys. */
@@ -52,53 +54,69 @@ public final class SupervisedPrograms implements KeyWatchers {
   private final Path confDir;
   private final Path folder;
   private final FileStore store;
+  private final System.Logger log;
   private final StateFile nodeInfoFile;
-  private final Set<String> rollingKeys = new HashSet<>();
+  private final Set<String> rollingKeys = ConcurrentHashMap.newKeySet();
   private final Trigger changes = new Trigger();
-  private Map<Path, Report> reports = Map.of();
-  private long readAt;
-  private @Nullable Snapshot snapshot;
-  private boolean isWritten;
+  private volatile Scan lastScan;
+  private volatile @Nullable Snapshot snapshot;
+
+  /** The reports by file, and the {@link Scheduler#nanoTime} at which they were read. */
+  private record Scan(Map<Path, Report> reports, long time) {}
 
   /** Creates the object without any I/O. */
   public SupervisedPrograms(Scheduler scheduler, Path confDir, FileStore store, System.Logger log) {
     this.scheduler = scheduler;
-    this.readAt = scheduler.nanoTime() - CACHE_NANOS;
+    this.lastScan = new Scan(Map.of(), scheduler.nanoTime() - CACHE_NANOS);
     this.confDir = confDir;
     this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
     this.store = store;
+    this.log = log;
     this.nodeInfoFile = new StateFile(store, confDir, NodeInfo.FILE, log);
   }
 
   /** Accepts the current snapshot of the cluster. */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
-  public synchronized void offer(Snapshot next) {
-    isWritten &= next == snapshot;
-    snapshot = next;
-    if (!isWritten) {
+  public void offer(Snapshot next) {
+    if (next != snapshot) {
+      snapshot = next;
       changes.fire();
     }
   }
 
   /** Writes the {@link NodeInfo} if it has changed or the first supervised program has appeared. */
-  public synchronized void writeStatus() {
+  public void writeStatus() {
     FileEvents.track(folder);
-    if (!folder.toFile().exists()) {
-      isWritten = false;
-      return;
-    }
-    changes.track();
-    if (!isWritten && snapshot != null) {
-      nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys).text());
-      isWritten = nodeInfoFile.isWritten();
+    if (folder.toFile().exists()) {
+      changes.track();
+      write(nodeInfoFile);
     }
   }
 
+  /** Writes on the calling thread, so that the programs know of a rolling update before it acts. */
   @Override
-  public synchronized void setRolling(Collection<String> keys, boolean takes) {
-    isWritten &= !(takes ? rollingKeys.addAll(keys) : rollingKeys.removeAll(Set.copyOf(keys)));
-    writeStatus();
-    changes.fire(); // The task retries a failed write.
+  public void setRolling(Collection<String> keys, boolean takes) {
+    boolean isChange = takes ? rollingKeys.addAll(keys) : rollingKeys.removeAll(Set.copyOf(keys));
+    if (isChange && folder.toFile().exists()) {
+      write(new StateFile(store, confDir, NodeInfo.FILE, log));
+      changes.fire(); // The task retries a failed write.
+    }
+  }
+
+  /** Repeats a write whose text has become outdated, because it may have replaced a newer one. */
+  private void write(StateFile file) {
+    String written = "";
+    for (String text = nodeInfo(); !text.equals(written); text = nodeInfo()) {
+      file.invalidate();
+      file.writeUnsynced(text);
+      written = text;
+    }
+  }
+
+  /** Returns the text of the {@link NodeInfo}; empty before the first snapshot. */
+  private String nodeInfo() {
+    Snapshot latest = snapshot;
+    return latest == null ? "" : NodeInfo.of(latest, rollingKeys).text();
   }
 
   @Override
@@ -138,16 +156,15 @@ public final class SupervisedPrograms implements KeyWatchers {
    * Returns problems for the programs that cannot use their configuration or have exited after a
    * change.
    */
-  public synchronized List<Problem> problems() {
+  public List<Problem> problems() {
     FileEvents.trackEntries(folder);
-    readAt = scheduler.nanoTime() - CACHE_NANOS; // The cache may be older than the event.
-
+    Collection<Report> reports = scan(); // The cache may be older than the event.
     Stream<Problem> memory =
-        reports().stream()
+        reports.stream()
             .filter(Report::isOom)
             .map(report -> OutOfMemory.problem("serf-handler run for " + report.program()));
     Stream<Problem> outdated =
-        reports().stream()
+        reports.stream()
             .filter(Report::isFailure)
             .map(report ->
                 Problem.warning(
@@ -171,21 +188,28 @@ public final class SupervisedPrograms implements KeyWatchers {
   }
 
   private List<Report> reports(String key) {
-    return reports().stream().filter(report -> report.versions().containsKey(key)).toList();
+    Scan last = lastScan;
+    Collection<Report> all =
+        scheduler.nanoTime() - last.time < CACHE_NANOS ? last.reports.values() : scan();
+    return all.stream().filter(report -> report.versions().containsKey(key)).toList();
   }
 
-  private synchronized List<Report> reports() {
-    if (scheduler.nanoTime() - readAt >= CACHE_NANOS) {
-      Map<Path, Report> found = new TreeMap<>();
-      for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
-        if (file.length() > 0) {
-          read(file).ifPresent(report -> found.put(file.toPath(), report));
-        }
+  private Collection<Report> scan() {
+    Map<Path, Report> found = new TreeMap<>();
+    for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
+      if (file.length() > 0) {
+        read(file).ifPresent(report -> found.put(file.toPath(), report));
       }
-      reports = found;
-      readAt = scheduler.nanoTime();
     }
-    return List.copyOf(reports.values());
+    lastScan = new Scan(found, scheduler.nanoTime());
+    return found.values();
+  }
+
+  /** Returns whether a process has locked a report. Java rejects two attempts at the same time. */
+  private synchronized boolean isLocked(FileChannel channel) throws IOException {
+    try (FileLock lock = channel.tryLock(0, Long.MAX_VALUE, /* shared= */ true)) {
+      return lock == null;
+    }
   }
 
   /**
@@ -194,8 +218,8 @@ public final class SupervisedPrograms implements KeyWatchers {
   private Optional<Report> read(File file) {
     try (FileChannel channel = Directories.openToRead(file.toPath())) {
       Optional<Report> report = Report.read(channel);
-      if (channel.tryLock(0, Long.MAX_VALUE, /* shared= */ true) == null) {
-        return report.or(() -> Optional.ofNullable(reports.get(file.toPath())));
+      if (isLocked(channel)) {
+        return report.or(() -> Optional.ofNullable(lastScan.reports.get(file.toPath())));
       }
       return report
           .filter(one -> one.isFailure() || one.isOom())
