@@ -236,7 +236,7 @@ final class FileGroup {
   /** Schedules an update if the snapshot, the configuration or a file has changed. */
   @SuppressWarnings("ReferenceEquality") // See offer().
   private void receive() {
-    // Read the count before the snapshot, because offer() writes them in the opposite order.
+    // Read the count before the snapshot, because store() writes them in the opposite order.
     long count = requests.get();
     Snapshot next = offered;
     boolean isNew = count != received;
@@ -380,9 +380,19 @@ final class FileGroup {
 
   /** Submits a snapshot. If nothing has changed, the caller must pass the same object as before. */
   void offer(Snapshot snapshot) {
+    store(snapshot);
+    wake();
+  }
+
+  /** Like {@link #offer}, for a caller that holds a lock and calls {@link #wake} afterwards. */
+  void store(Snapshot snapshot) {
     offered = snapshot;
+    requests.incrementAndGet();
+  }
+
+  void wake() {
     follower.signal();
-    requestRecheck();
+    worker.signal();
   }
 
   boolean hasPrograms() {

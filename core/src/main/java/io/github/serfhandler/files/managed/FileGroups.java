@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,8 +48,9 @@ final class FileGroups {
   /** The last {@link FileTransaction#state} that all files reflect, by {@code PRODUCT/}. */
   private final Map<String, FileFingerprint> appliedSets = new ConcurrentHashMap<>();
 
-  /** The total number of steps that all groups have completed. */
-  private final AtomicLong steps = new AtomicLong();
+  /** Opens when any group has completed its next step. */
+  private final AtomicReference<CountDownLatch> nextStep =
+      new AtomicReference<>(new CountDownLatch(1));
 
   FileGroups(Scheduler scheduler) {
     this.scheduler = scheduler;
@@ -60,12 +63,11 @@ final class FileGroups {
     }
   }
 
-  /** Ends a {@link #hold}. */
-  void release() {
-    if (heldUntil != null) {
-      heldUntil = null;
-      updated();
-    }
+  /** Ends a {@link #hold}. If there was one, the caller must call {@link #updated}. */
+  boolean release() {
+    boolean wasHeld = heldUntil != null;
+    heldUntil = null;
+    return wasHeld;
   }
 
   boolean areHeld() {
@@ -162,9 +164,8 @@ final class FileGroups {
   }
 
   /** Wakes waiting threads. Called after each step of a group. */
-  synchronized void stepped() {
-    steps.incrementAndGet();
-    notifyAll();
+  void stepped() {
+    nextStep.getAndSet(new CountDownLatch(1)).countDown();
   }
 
   /**
@@ -174,8 +175,8 @@ final class FileGroups {
   void awaitSimpleFiles() throws InterruptedException {
     long end = System.nanoTime() + FileGroup.SYNC_WAIT.toNanos();
     for (FileGroup group : all) {
-      for (long seen = steps.get(); group.isWorthWaiting(); seen = steps.get()) {
-        if (!awaitStep(seen, end)) {
+      for (CountDownLatch step = nextStep.get(); group.isWorthWaiting(); step = nextStep.get()) {
+        if (!awaitStep(step, end)) {
           group.markSlow();
           break;
         }
@@ -190,25 +191,18 @@ final class FileGroups {
   Progress await(String key, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (true) {
-      long seen = steps.get();
-      // Called without the lock, because it may block on disk I/O.
+      CountDownLatch step = nextStep.get();
       Progress progress = progress(List.of(key));
-      if (progress.isDone() || !awaitStep(seen, end)) {
+      if (progress.isDone() || !awaitStep(step, end)) {
         return progress;
       }
     }
   }
 
-  /**
-   * Waits until the step count exceeds {@code seen}, at most until the deadline. Returns false if
-   * the deadline had already passed.
-   */
-  @SuppressWarnings("WaitNotInLoop") // The callers loop.
-  private synchronized boolean awaitStep(long seen, long end) throws InterruptedException {
+  /** Waits for a step, at most until the deadline. Returns false if that had already passed. */
+  private static boolean awaitStep(CountDownLatch step, long end) throws InterruptedException {
     long left = end - System.nanoTime();
-    if (left > 0 && steps.get() == seen) {
-      wait(left / 1_000_000 + 1);
-    }
+    boolean unused = left > 0 && step.await(left, TimeUnit.NANOSECONDS);
     return left > 0;
   }
 

@@ -39,8 +39,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps generated files up to date and runs the commands that a change triggers. Thread-safe.
- * {@link FileSpec#isPlain Plain} files are ignored.
+ * Keeps generated files up to date and runs the commands that a change triggers. Thread-safe,
+ * except that {@link #writeStatus} and {@link #close} are confined to one thread. {@link
+ * FileSpec#isPlain Plain} files are ignored.
  *
  * <p>Files and rules with the same command form one {@link FileGroup}. A group with a slow
  * template, program, disk or network share gets a {@link SharedThreads thread of its own}, so that
@@ -75,8 +76,7 @@ public final class ManagedFiles implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Snapshot last;
 
-  @GuardedBy("this")
-  private boolean closed;
+  private volatile boolean closed;
 
   /** The last snapshot that {@link #prepare} has received; null if it was never called. */
   @GuardedBy("this")
@@ -85,9 +85,6 @@ public final class ManagedFiles implements AutoCloseable {
   /** Whether {@link #prepare} has submitted a new snapshot since the last {@link #offer}. */
   @GuardedBy("this")
   private boolean hasNews;
-
-  /** Serializes the writes of the status file. */
-  private final Object statusLock = new Object();
 
   /** Creates the groups without starting their threads. */
   ManagedFiles(
@@ -230,13 +227,17 @@ public final class ManagedFiles implements AutoCloseable {
    * Submits a snapshot before the plain files have been written. Live updates are applied
    * immediately, but commands wait until {@link #offer} is called. Does not block.
    */
-  public synchronized void prepare(Snapshot snapshot) {
-    prepared = snapshot;
-    if (!snapshot.equals(last)) {
+  public void prepare(Snapshot snapshot) {
+    synchronized (this) {
+      prepared = snapshot;
+      if (snapshot.equals(last)) {
+        return;
+      }
       groups.hold();
       hasNews = true;
-      boolean unused = submit(snapshot);
+      boolean unused = store(snapshot);
     }
+    groups().forEach(FileGroup::wake);
   }
 
   /**
@@ -246,16 +247,7 @@ public final class ManagedFiles implements AutoCloseable {
    * slow last time.
    */
   public void offer(Snapshot snapshot) {
-    boolean isNew;
-    synchronized (this) {
-      Snapshot latest = prepared;
-      if (latest == null || latest.equals(snapshot)) {
-        groups.release();
-      }
-      isNew = hasNews || submit(latest == null ? snapshot : latest);
-      hasNews = false;
-    }
-    if (!isNew) {
+    if (!submit(snapshot)) {
       return;
     }
     try {
@@ -265,22 +257,36 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
-  /**
-   * Submits a snapshot to all groups without waiting, and returns whether it differs from the
-   * previous one.
-   */
+  /** Like {@link #offer}, but does not wait. Returns whether the groups have a new snapshot. */
   boolean submit(Snapshot snapshot) {
-    boolean changed;
-    Snapshot next;
+    boolean wasHeld;
+    boolean wasPrepared;
+    boolean isNew;
     synchronized (this) {
-      if (closed || groups().isEmpty()) {
-        return false;
-      }
-      changed = !snapshot.equals(last);
-      next = changed || last == null ? snapshot : last;
-      last = next;
+      Snapshot latest = prepared == null ? snapshot : prepared;
+      wasHeld = latest.equals(snapshot) && groups.release();
+      wasPrepared = hasNews;
+      isNew = hasNews || store(latest);
+      hasNews = false;
     }
-    groups().forEach(group -> group.offer(next));
+    if (!wasPrepared) {
+      groups().forEach(FileGroup::wake);
+    } else if (wasHeld) {
+      groups.updated();
+    }
+    return isNew;
+  }
+
+  /** Gives a snapshot to all groups, and returns whether it differs from the previous one. */
+  @GuardedBy("this")
+  private boolean store(Snapshot snapshot) {
+    if (closed || groups().isEmpty()) {
+      return false;
+    }
+    boolean changed = !snapshot.equals(last);
+    Snapshot next = changed || last == null ? snapshot : last;
+    last = next;
+    groups().forEach(group -> group.store(next));
     return changed;
   }
 
@@ -305,22 +311,17 @@ public final class ManagedFiles implements AutoCloseable {
    * @param key the key, as {@code PRODUCT/KEY}
    */
   public void configurationChanged(String key) {
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
+    if (!closed) {
+      groups().stream().filter(group -> group.dependsOn(key)).forEach(FileGroup::requestRecheck);
     }
-    groups().stream().filter(group -> group.dependsOn(key)).forEach(FileGroup::requestRecheck);
   }
 
   /** Writes the status file and logs files whose writes are hanging. Tracks its inputs. */
   public void writeStatus() {
-    synchronized (statusLock) {
-      groups().forEach(FileGroup::reportHanging);
-      List<GroupStatus> status = status();
-      if (!status.isEmpty()) {
-        statusFile.writeStatus(GroupStatus.json(status));
-      }
+    groups().forEach(FileGroup::reportHanging);
+    List<GroupStatus> status = status();
+    if (!status.isEmpty()) {
+      statusFile.writeStatus(GroupStatus.json(status));
     }
   }
 
@@ -472,12 +473,10 @@ public final class ManagedFiles implements AutoCloseable {
   /** Stops the groups and terminates running commands, which takes at most 5 s. */
   @Override
   public void close() {
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      closed = true;
+    if (closed) {
+      return;
     }
+    closed = true;
     WorkerThread.closeAll(workers.stream().map(Worker::thread).toList(), CLOSE_TIMEOUT);
     threads.close();
     boolean finishing = groups.isFinishing();
