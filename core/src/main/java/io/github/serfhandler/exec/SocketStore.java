@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Opens the daemon's listening sockets, and lets them outlast a restart of the daemon. Thread-safe.
@@ -28,25 +29,21 @@ public final class SocketStore {
 
   private static final int FIRST_DESCRIPTOR = 3;
 
-  @GuardedBy("this")
-  private boolean isEnabled;
+  /** The inherited and the bound sockets, some of which may be closed. */
+  private final List<NetworkChannel> all = new CopyOnWriteArrayList<>();
 
-  @GuardedBy("this")
-  private final List<NetworkChannel> inherited = new ArrayList<>();
+  /** The inherited sockets that are unused. The lock lets only one caller take or close each. */
+  private final List<NetworkChannel> inherited = new CopyOnWriteArrayList<>();
 
-  @GuardedBy("this")
-  private final List<NetworkChannel> used = new ArrayList<>();
-
-  @GuardedBy("this")
-  private boolean isHandedOver;
+  private volatile boolean isEnabled;
+  private volatile boolean isHandedOver;
 
   /**
-   * Takes the sockets of the previous process, if the unit has a store.
+   * Takes the sockets of the previous process, if the unit has a store. Call it first.
    *
    * @throws IOException if sockets cannot be passed; this object then opens them as usual
    */
-  public synchronized void inherit(Map<String, String> environment)
-      throws IOException, InterruptedException {
+  public void inherit(Map<String, String> environment) throws IOException, InterruptedException {
     isEnabled = environment.containsKey(ENABLED) && environment.containsKey("NOTIFY_SOCKET");
     if (!isEnabled) {
       return;
@@ -59,14 +56,14 @@ public final class SocketStore {
         }
       }
     } finally {
+      all.addAll(inherited);
       // Otherwise systemd's copy would keep an address in use after this process has closed it.
       Descriptors.emptyStore();
     }
   }
 
   /** Returns a listening TCP socket. */
-  public synchronized ServerSocketChannel tcp(InetSocketAddress address, int backlog)
-      throws IOException {
+  public ServerSocketChannel tcp(InetSocketAddress address, int backlog) throws IOException {
     Optional<ServerSocketChannel> found = take(ServerSocketChannel.class, address);
     return found.isPresent()
         ? found.get()
@@ -74,8 +71,7 @@ public final class SocketStore {
   }
 
   /** Returns a UDP socket, which may share its port with other sockets of the same user. */
-  public synchronized DatagramChannel udp(InetSocketAddress address, boolean isShared)
-      throws IOException {
+  public DatagramChannel udp(InetSocketAddress address, boolean isShared) throws IOException {
     Optional<DatagramChannel> found = take(DatagramChannel.class, address);
     return found.isPresent()
         ? found.get()
@@ -86,8 +82,7 @@ public final class SocketStore {
   }
 
   /** Returns a new listening Unix socket. */
-  public synchronized ServerSocketChannel unix(UnixDomainSocketAddress address, int backlog)
-      throws IOException {
+  public ServerSocketChannel unix(UnixDomainSocketAddress address, int backlog) throws IOException {
     return bind(
         ServerSocketChannel.open(StandardProtocolFamily.UNIX),
         channel -> channel.bind(address, backlog));
@@ -97,7 +92,6 @@ public final class SocketStore {
     void bind(T channel) throws IOException;
   }
 
-  @GuardedBy("this")
   private <T extends NetworkChannel> T bind(T channel, Binder<T> binder) throws IOException {
     try {
       binder.bind(channel);
@@ -105,8 +99,8 @@ public final class SocketStore {
       channel.close();
       throw e;
     }
-    used.removeIf(old -> !old.isOpen());
-    used.add(channel);
+    all.removeIf(old -> !old.isOpen());
+    all.add(channel);
     return channel;
   }
 
@@ -121,7 +115,6 @@ public final class SocketStore {
       SocketAddress bound = channel.getLocalAddress();
       if (normalized(bound).equals(normalized(address))) {
         inherited.remove(channel);
-        used.add(channel);
         return Optional.of(type.cast(channel));
       } else if (bound instanceof InetSocketAddress one
           && address instanceof InetSocketAddress other
@@ -155,10 +148,9 @@ public final class SocketStore {
   }
 
   /** Gives systemd a copy of each open socket. Call it before closing them at the exit. */
-  public synchronized void handOver() throws IOException, InterruptedException {
+  public void handOver() throws IOException, InterruptedException {
     if (isEnabled) {
-      used.addAll(inherited);
-      for (NetworkChannel channel : used) {
+      for (NetworkChannel channel : all) {
         if (channel.isOpen()) {
           Descriptors.store(channel);
         }
@@ -168,7 +160,7 @@ public final class SocketStore {
   }
 
   /** Returns whether the next process may use the sockets, so that their files must stay. */
-  public synchronized boolean isHandedOver() {
+  public boolean isHandedOver() {
     return isHandedOver;
   }
 }

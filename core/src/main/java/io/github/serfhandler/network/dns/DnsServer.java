@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -24,9 +25,9 @@ import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,14 +72,14 @@ public final class DnsServer implements AutoCloseable {
   private final AtomicLong queries = new AtomicLong();
   private volatile Consumer<String> asked = service -> {};
 
-  /** A new snapshot, from which the next query builds the zone. */
-  private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
-
-  @GuardedBy("this")
-  private DnsSettings settings;
+  private final Supplier<@Nullable Snapshot> snapshots;
+  private volatile DnsSettings settings;
 
   @GuardedBy("this")
   private @Nullable Snapshot shown;
+
+  @GuardedBy("this")
+  private @Nullable DnsSettings shownSettings;
 
   @GuardedBy("this")
   private @Nullable DnsZone zone;
@@ -86,11 +87,13 @@ public final class DnsServer implements AutoCloseable {
   private DnsServer(
       Scheduler scheduler,
       DnsSettings settings,
+      Supplier<@Nullable Snapshot> snapshots,
       SocketStore sockets,
       CompletableFuture<?> opening,
       Logger log)
       throws IOException {
     this.settings = settings;
+    this.snapshots = snapshots;
     this.opening = opening;
     this.log = log;
     this.tcp = sockets.tcp(settings.listen(), MAX_CONNECTIONS).socket();
@@ -105,19 +108,21 @@ public final class DnsServer implements AutoCloseable {
   /**
    * Opens the ports and starts serving. Until the first snapshot, every response is SERVFAIL.
    *
+   * @param snapshots returns the latest snapshot without blocking; null before the first
    * @param opening queries wait until this completes
    * @throws IOException if the address cannot be used; the message does not include the address
    */
   public static DnsServer start(
       Scheduler scheduler,
       DnsSettings settings,
+      Supplier<@Nullable Snapshot> snapshots,
       SocketStore sockets,
       CompletableFuture<?> opening,
       Logger log)
       throws IOException {
     for (int tries = 1; ; tries++) {
       try {
-        return new DnsServer(scheduler, settings, sockets, opening, log).startThreads();
+        return new DnsServer(scheduler, settings, snapshots, sockets, opening, log).startThreads();
       } catch (BindException e) {
         if (settings.listen().getPort() != 0 || tries == PORT_TRIES) {
           throw e;
@@ -138,15 +143,8 @@ public final class DnsServer implements AutoCloseable {
   }
 
   /** Applies new settings, except for their address. */
-  public synchronized void configure(DnsSettings changed) {
+  public void configure(DnsSettings changed) {
     settings = changed;
-    if (shown != null) {
-      zone = new DnsZone(shown, changed);
-    }
-  }
-
-  private synchronized DnsZone emptyZone() {
-    return new DnsZone(Snapshot.of(View.EMPTY), settings);
   }
 
   private void startThread(String name, Runnable task) {
@@ -185,14 +183,10 @@ public final class DnsServer implements AutoCloseable {
     asked = listener;
   }
 
-  /** Starts serving a new snapshot. Does not wait for a zone that is being built. */
-  public void updateSnapshot(Snapshot snapshot) {
-    next.set(snapshot);
-  }
-
   private void serveUdp() {
     // Load the library's classes now, or the first client would wait for that and might time out.
-    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), emptyZone(), false, asked);
+    DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
+    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);
     CompletableFuture.anyOf(opening, closing).exceptionally(failure -> true).join();
     while (!closing.isDone()) {
       try {
@@ -213,12 +207,15 @@ public final class DnsServer implements AutoCloseable {
 
   /** Returns the records of the latest snapshot; null before the first one. */
   private synchronized @Nullable DnsZone zone() {
-    Snapshot snapshot = next.getAndSet(null);
-    if (snapshot != null && !snapshot.equals(shown)) {
-      // Record the snapshot first, so that a failure to build the zone occurs only once per
-      // snapshot.
-      shown = snapshot;
-      zone = new DnsZone(snapshot, settings);
+    Snapshot snapshot = snapshots.get();
+    DnsSettings current = settings;
+    boolean isShown = Objects.equals(snapshot, shown) && Objects.equals(current, shownSettings);
+    // Record both first, so that a failure to build the zone occurs only once per change. The next
+    // query then compares identical objects, which is fast.
+    shown = snapshot;
+    shownSettings = current;
+    if (snapshot != null && !isShown) {
+      zone = new DnsZone(snapshot, current);
     }
     return zone;
   }

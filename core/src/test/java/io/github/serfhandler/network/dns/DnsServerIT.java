@@ -36,6 +36,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,11 +61,13 @@ class DnsServerIT {
   private final RecordingLog log = new RecordingLog();
   private final List<HttpServer> instances = new ArrayList<>();
   private DnsServer server;
+  private volatile @Nullable Snapshot latest;
 
   @BeforeEach
   void start() throws IOException {
     server =
-        DnsServer.start(Scheduler.SYSTEM, DnsResponseTest.SETTINGS, new SocketStore(), OPEN, log);
+        DnsServer.start(
+            Scheduler.SYSTEM, DnsResponseTest.SETTINGS, () -> latest, new SocketStore(), OPEN, log);
   }
 
   @AfterEach
@@ -88,7 +91,7 @@ class DnsServerIT {
   }
 
   private void show(Snapshot snapshot) {
-    server.updateSnapshot(snapshot);
+    latest = snapshot;
   }
 
   private String port() throws IOException {
@@ -403,7 +406,8 @@ class DnsServerIT {
             /* addressLimit= */ 0,
             /* refusesUnknownAddresses= */ false);
 
-    assertThatThrownBy(() -> DnsServer.start(Scheduler.SYSTEM, taken, new SocketStore(), OPEN, log))
+    assertThatThrownBy(() ->
+            DnsServer.start(Scheduler.SYSTEM, taken, () -> latest, new SocketStore(), OPEN, log))
         .isInstanceOf(BindException.class);
   }
 }

@@ -1,11 +1,9 @@
 package io.github.serfhandler.app.agent.network;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.app.settings.LocalPorts;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.network.dns.DnsServer;
 import io.github.serfhandler.network.dns.DnsSettings;
 import io.github.serfhandler.problem.Problem;
@@ -18,12 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a DNS server for each of {@code dns.listen} and {@code dns.bridge}, and passes each snapshot
- * to them. An address that cannot be opened does not affect the other one. Thread-safe, except that
- * {@link #apply}, {@link #refresh} and {@link #close} must not run concurrently.
+ * Runs a DNS server for each of {@code dns.listen} and {@code dns.bridge}. An address that cannot
+ * be opened does not affect the other one. Thread-safe, except that {@link #apply}, {@link
+ * #refresh} and {@link #close} must not run concurrently.
  */
 final class DnsService implements PortService {
   private static final List<Setting<InetSocketAddress>> ADDRESSES =
@@ -34,9 +31,6 @@ final class DnsService implements PortService {
   private final Map<Setting<InetSocketAddress>, Opener> openers = new ConcurrentHashMap<>();
   private final Map<Setting<InetSocketAddress>, DnsServer> servers = new ConcurrentHashMap<>();
   private Settings settings = Settings.defaults();
-
-  @GuardedBy("this")
-  private @Nullable Snapshot latest;
 
   /** Creates the service without opening its ports. */
   DnsService(Scheduler scheduler, NetworkServices network) {
@@ -88,11 +82,12 @@ final class DnsService implements PortService {
         DnsServer.start(
             scheduler,
             options(settings, setting, address),
+            () -> network.latest,
             network.sockets,
             network.opening,
             NetworkServices.LOG);
     server.onServiceRequested(network.clusterMonitor.reach()::recordLookup);
-    add(setting, server);
+    servers.put(setting, server);
     NetworkServices.LOG.log(Level.INFO, "DNS server listening at " + settings.text(setting));
   }
 
@@ -105,19 +100,6 @@ final class DnsService implements PortService {
         settings.value(SettingsTable.DNS_NODE_TTL),
         settings.value(SettingsTable.DNS_A_RECORD_LIMIT),
         /* refusesUnknownAddresses= */ listen.equals(SettingsTable.DNS_BRIDGE));
-  }
-
-  private synchronized void add(Setting<InetSocketAddress> setting, DnsServer server) {
-    servers.put(setting, server);
-    if (latest != null) {
-      server.updateSnapshot(latest);
-    }
-  }
-
-  @Override
-  public synchronized void read(Snapshot next) {
-    latest = next;
-    servers.values().forEach(server -> server.updateSnapshot(next));
   }
 
   @Override

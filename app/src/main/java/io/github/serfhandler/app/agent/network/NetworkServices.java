@@ -44,11 +44,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's listeners for the API and DNS, which serve the latest snapshot even while the Serf
- * agent is unavailable. Thread-safe.
+ * agent is unavailable. Thread-safe, except that {@link #start}, {@link #apply} and {@link #close}
+ * are confined to the main thread.
  *
- * <p>A listener stays open across a reload unless its own address has changed. A background thread
- * opens the listeners and retries while a port is in use. If none is configured, no thread is
- * started and no library is loaded.
+ * <p>A listener stays open across a reload unless its own address has changed. A worker owns the
+ * listeners until {@link #close}: it opens them, and retries while a port is in use. If none is
+ * configured, the worker is not started and no library is loaded.
  */
 public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
   static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
@@ -56,7 +57,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   /** How long requests wait for the first response of a Serf agent that hangs. */
   private static final long OPENING_SECONDS = 10;
 
-  /** DNS comes first, so that it is current when a blocking query returns. */
+  /** How long {@link #close} waits for the worker, which may hang in a name lookup or on a disk. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
   private final List<Port> ports;
 
   /** The listening sockets of this process. */
@@ -79,7 +82,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   /** Completes when there is a first snapshot, or no hope of one. Requests wait until then. */
   volatile CompletableFuture<@Nullable Void> opening = CompletableFuture.completedFuture(null);
 
+  /** DNS reads this field, so it is current before a blocking query of the API returns. */
   volatile @Nullable Snapshot latest;
+
   volatile Supplier<CompletionStage<?>> served = () -> CompletableFuture.completedFuture(null);
   volatile Supplier<Duration> silence = () -> Duration.ZERO;
   volatile Backend backend = new Backend(LocalStatus.NONE, Map.of(), Optional.empty());
@@ -193,7 +198,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   }
 
   /** Asynchronously opens and closes ports to match the settings. */
-  public synchronized void apply(Settings next) {
+  public void apply(Settings next) {
     earlierFailures = failures();
     settings = next;
     if (worker.isStarted()) {
@@ -296,6 +301,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   public void close() {
     worker.close();
     try {
+      worker.join(CLOSE_TIMEOUT);
       sockets.handOver();
     } catch (IOException e) {
       logSocketFailure(e);
@@ -303,7 +309,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
       Thread.currentThread().interrupt();
     }
     opening.complete(null);
-    ports.forEach(Port::close);
+    if (!worker.isAlive()) { // Otherwise the exit of the process closes the ports.
+      ports.forEach(port -> port.service.close());
+    }
     configuration.close();
   }
 
@@ -313,7 +321,6 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     private final List<Setting<?>> listenSettings;
     private @Nullable Settings current;
     private volatile PortService service = PortService.CLOSED;
-    private boolean closed;
 
     Port(Function<Settings, PortService> factory, List<Setting<?>> listenSettings) {
       this.factory = factory;
@@ -325,8 +332,8 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     }
 
     @SuppressWarnings("ReferenceEquality") // Each reload has its own settings.
-    synchronized long update(Settings next) {
-      if (closed || !isEnabled(next)) {
+    long update(Settings next) {
+      if (!isEnabled(next)) {
         PortService old = service;
         service = PortService.CLOSED;
         old.close();
@@ -341,11 +348,6 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
         current = next;
       }
       return service.refresh();
-    }
-
-    synchronized void close() {
-      closed = true;
-      service.close();
     }
   }
 }
