@@ -30,29 +30,32 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link LocalNode} for handlers that run under the {@code event} command. It connects to the
  * Serf agent only when a handler needs it, and updates the files at most once unless the
- * configuration changes. Thread-safe.
+ * configuration changes. Thread-safe; threads that need the files share one pass.
  */
 final class ForkedNode implements LocalNode {
   private final Self self;
   private final Settings settings;
   private final System.Logger log;
 
-  @GuardedBy("this")
-  private @Nullable PassResult pass;
+  /** The pass that is running or has succeeded, if any. A failed pass completes with null. */
+  private final AtomicReference<@Nullable CompletableFuture<@Nullable PassResult>> pass =
+      new AtomicReference<>();
 
   /** The reloads that failed in the last pass. */
   private final List<String> failedReloads = new CopyOnWriteArrayList<>();
 
-  @GuardedBy("this")
-  private @Nullable LocalReplica replica;
+  private final AtomicReference<@Nullable LocalReplica> replica = new AtomicReference<>();
 
   @GuardedBy("this")
   private @Nullable LocalStore store;
@@ -74,9 +77,10 @@ final class ForkedNode implements LocalNode {
   }
 
   @Override
-  public synchronized List<Member> members() {
-    if (pass != null) {
-      return pass.members();
+  public List<Member> members() {
+    PassResult result = awaitPass();
+    if (result != null) {
+      return result.members();
     }
     try (SerfClient client = Factories.client(settings)) {
       return client.members();
@@ -84,9 +88,17 @@ final class ForkedNode implements LocalNode {
   }
 
   @Override
-  public synchronized PassResult refreshFiles() {
-    PassResult result = pass;
-    if (result == null) {
+  public PassResult refreshFiles() {
+    CompletableFuture<@Nullable PassResult> own = new CompletableFuture<>();
+    while (!pass.compareAndSet(null, own)) {
+      PassResult shared = awaitPass();
+      if (shared != null) {
+        return shared;
+      }
+    }
+    PassResult result = null;
+    try {
+      failedReloads.clear();
       result =
           MembersCommand.pass(
               settings,
@@ -97,21 +109,33 @@ final class ForkedNode implements LocalNode {
                 log.log(System.Logger.Level.WARNING, reload);
                 failedReloads.add(reload);
               });
-      pass = result;
+      return result;
+    } finally {
+      if (result == null) {
+        pass.set(null);
+      }
+      own.complete(result);
     }
-    return result;
+  }
+
+  /** Returns the result of the last pass when it has ended; null if there is none. */
+  private @Nullable PassResult awaitPass() {
+    CompletableFuture<@Nullable PassResult> last = pass.get();
+    return last == null ? null : last.join();
   }
 
   /** Describes the failed file updates and reloads; empty if there were none. */
-  synchronized String problems() {
-    List<String> all = new ArrayList<>(pass == null ? List.of() : pass.failures());
+  String problems() {
+    PassResult result = awaitPass();
+    List<String> all = new ArrayList<>(result == null ? List.of() : result.failures());
     all.addAll(failedReloads);
     return String.join("; ", all);
   }
 
   /** Returns the files that were written. */
-  synchronized List<Path> updated() {
-    return pass == null ? List.of() : pass.updated();
+  List<Path> updated() {
+    PassResult result = awaitPass();
+    return result == null ? List.of() : result.updated();
   }
 
   @Override
@@ -161,21 +185,20 @@ final class ForkedNode implements LocalNode {
 
   @Override
   public Replica replica() {
-    return localReplica().facade();
+    if (replica.get() == null) {
+      replica.compareAndSet(null, newReplica()); // Creating a second one has no effect.
+    }
+    return Objects.requireNonNull(replica.get()).facade();
   }
 
-  private synchronized LocalReplica localReplica() {
-    LocalReplica known = replica;
-    if (known == null) {
-      boolean hasAgent = new AgentClient(settings).isRunning();
-      Path commands = settings.stateDir().resolve(ChangeCommands.STATUS_FILE);
-      ShownConfiguration files = new ShownConfiguration(hasAgent);
-      known =
-          Factories.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
-      known.effects(files);
-      replica = known;
-    }
-    return known;
+  private LocalReplica newReplica() {
+    boolean hasAgent = new AgentClient(settings).isRunning();
+    Path commands = settings.stateDir().resolve(ChangeCommands.STATUS_FILE);
+    ShownConfiguration files = new ShownConfiguration(hasAgent);
+    LocalReplica created =
+        Factories.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
+    created.effects(files);
+    return created;
   }
 
   /**
@@ -223,9 +246,11 @@ final class ForkedNode implements LocalNode {
   }
 
   /** Updates the files again, even if they were updated before the configuration changed. */
-  private synchronized PassResult refreshAgain() {
-    pass = null;
-    failedReloads.clear();
+  private PassResult refreshAgain() {
+    CompletableFuture<@Nullable PassResult> earlier = pass.get();
+    if (earlier != null && earlier.join() != null) {
+      pass.compareAndSet(earlier, null);
+    }
     return refreshFiles();
   }
 
