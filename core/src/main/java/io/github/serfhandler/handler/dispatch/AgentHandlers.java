@@ -60,6 +60,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -711,21 +712,22 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   /** The local node as of the latest discovery pass. Thread-safe. */
   private final class LiveNode implements LocalNode {
     private volatile PassResult pass = PassResult.NONE;
+    private volatile CountDownLatch nextPass = new CountDownLatch(1);
 
-    synchronized void update(PassResult next) {
+    /** Confined to the thread that polls the Serf agent. */
+    void update(PassResult next) {
+      CountDownLatch awaited = nextPass;
       pass = next;
-      notifyAll();
+      nextPass = new CountDownLatch(1);
+      awaited.countDown();
     }
 
-    synchronized boolean awaitTags(Map<String, String> tags, Duration timeout)
-        throws InterruptedException {
+    boolean awaitTags(Map<String, String> tags, Duration timeout) throws InterruptedException {
       long end = System.nanoTime() + timeout.toNanos();
-      while (!self().tags().equals(tags)) {
-        long left = end - System.nanoTime();
-        if (left <= 0) {
+      for (CountDownLatch next = nextPass; !self().tags().equals(tags); next = nextPass) {
+        if (!next.await(end - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           return false;
         }
-        wait(left / 1_000_000 + 1);
       }
       return true;
     }

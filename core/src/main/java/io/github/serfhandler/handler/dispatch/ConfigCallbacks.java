@@ -119,19 +119,19 @@ public final class ConfigCallbacks implements Handler {
   private final Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
   /** The products whose keys have been listed; null if they must be listed again. */
-  @GuardedBy("this")
-  private @Nullable Set<String> listed;
+  private volatile @Nullable Set<String> listed;
 
-  /** The {@link System#nanoTime} of the next retry; null if none is scheduled. */
-  @GuardedBy("this")
-  private @Nullable Long retryAt;
+  /**
+   * The {@link System#nanoTime} of the next retry; null if none is scheduled. Set under the lock.
+   */
+  private volatile @Nullable Long retryAt;
 
   /** Since when work has been scheduled without a pause; null if there is none. */
   @GuardedBy("this")
   private @Nullable Long busySince;
 
-  @GuardedBy("this")
-  private boolean isScheduled;
+  /** Whether a {@link #TRIGGER} is queued or running. It becomes true only under the lock. */
+  private volatile boolean isScheduled;
 
   /** Creates the handler for a callback. */
   public ConfigCallbacks(String name, Optional<Duration> timeout, Callback callback) {
@@ -175,7 +175,7 @@ public final class ConfigCallbacks implements Handler {
    * @param hasRole whether the node has the handler's role
    * @param onChange must call {@link #schedule}
    */
-  synchronized void watch(LocalReplica replica, BooleanSupplier hasRole, Runnable onChange) {
+  void watch(LocalReplica replica, BooleanSupplier hasRole, Runnable onChange) {
     signal = onChange;
     listed = null;
     isScheduled = false;
@@ -226,19 +226,21 @@ public final class ConfigCallbacks implements Handler {
       retryAt = null;
       listed = null;
     }
-    isScheduled = !pending.isEmpty() || !products.equals(listed);
-    if (!isScheduled) {
+    boolean hasWork = !pending.isEmpty() || !products.equals(listed);
+    isScheduled = hasWork;
+    if (!hasWork) {
       busySince = null;
     } else if (busySince == null) {
       busySince = now;
     }
-    return isScheduled;
+    return hasWork;
   }
 
   /** Returns whether a failed call must be retried now. */
-  synchronized boolean isRetryDue() {
+  boolean isRetryDue() {
     changes.track();
-    return retryAt != null && Reactions.isDue(retryAt - System.nanoTime());
+    Long time = retryAt;
+    return time != null && Reactions.isDue(time - System.nanoTime());
   }
 
   /** Returns the problems of a failing or slow callback. */
@@ -269,9 +271,7 @@ public final class ConfigCallbacks implements Handler {
       deliverOne(node);
       return null;
     } finally {
-      synchronized (this) {
-        isScheduled = false;
-      }
+      isScheduled = false;
       next.run();
     }
   }
@@ -332,12 +332,10 @@ public final class ConfigCallbacks implements Handler {
   /** Makes all keys pending if the products have changed, or if a retry is due. */
   private void list(LocalNode node) {
     Set<String> products = node.subscription().products();
-    synchronized (this) {
-      if (products.equals(listed)) {
-        return;
-      }
-      listed = products;
+    if (products.equals(listed)) {
+      return;
     }
+    listed = products; // Before the listing, so that a request for another one is not lost.
     Set<Key> keys = keys(node, products);
     synchronized (this) {
       keys.forEach(key -> pending.putIfAbsent(key, Long.MAX_VALUE));

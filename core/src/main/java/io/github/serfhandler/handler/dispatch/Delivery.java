@@ -1,6 +1,5 @@
 package io.github.serfhandler.handler.dispatch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfEvent;
@@ -8,6 +7,10 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Tracks one user event or query across the queues of its handlers. Each queue reports completion
@@ -38,30 +41,29 @@ final class Delivery {
   private final Responder responder;
   private final Wait before;
   private final long begin = System.nanoTime();
+  private final AtomicBoolean answered = new AtomicBoolean();
 
-  @GuardedBy("this")
-  private int open;
+  /** The number of queues that have not finished. */
+  private final AtomicInteger open = new AtomicInteger();
 
-  @GuardedBy("this")
-  private boolean answered;
+  private final CountDownLatch done = new CountDownLatch(1);
 
   /** The error response that is sent if no handler responds; empty to send none. */
-  @GuardedBy("this")
-  private Payload error = Payload.EMPTY;
+  private volatile Payload error = Payload.EMPTY;
 
   /**
    * Creates the delivery of an event.
    *
-   * @param queues the number of queues, at least 1
+   * @param queues the number of queues
    * @param node the name of this node
    * @param before runs before each handler, on its thread
    */
   Delivery(SerfEvent event, int queues, String node, Responder responder, Wait before) {
     this.event = event;
-    this.open = queues;
     this.node = node;
     this.responder = responder;
     this.before = before;
+    addQueues(queues);
   }
 
   /**
@@ -74,7 +76,7 @@ final class Delivery {
 
   /** Waits until all handlers have finished or the timeout expires. */
   void await(Duration timeout) throws InterruptedException {
-    awaitUntil(System.nanoTime() + timeout.toNanos());
+    boolean unused = done.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -82,26 +84,23 @@ final class Delivery {
    * expires.
    */
   void awaitSinceBegin(Duration timeout) throws InterruptedException {
-    awaitUntil(begin + timeout.toNanos());
-  }
-
-  private synchronized void awaitUntil(long end) throws InterruptedException {
-    for (long left = end - System.nanoTime();
-        open > 0 && left > 0;
-        left = end - System.nanoTime()) {
-      wait(left / 1_000_000 + 1);
-    }
+    await(timeout.minusNanos(System.nanoTime() - begin));
   }
 
   /** Returns whether all handlers have finished. */
-  synchronized boolean isDone() {
-    return open == 0;
+  boolean isDone() {
+    return open.get() == 0;
   }
 
   /** Records that one queue has handed the event over to the given number of other queues. */
-  synchronized void moved(int queues) {
-    open += queues - 1;
-    notifyAll();
+  void moved(int queues) {
+    addQueues(queues - 1);
+  }
+
+  private void addQueues(int count) {
+    if (open.addAndGet(count) == 0) {
+      done.countDown();
+    }
   }
 
   SerfEvent event() {
@@ -133,19 +132,15 @@ final class Delivery {
   }
 
   private void end(String handler, Payload answer, Payload itsError) {
-    Payload sent;
-    synchronized (this) {
-      error = itsError.isEmpty() ? error : itsError;
-      open--;
-      notifyAll();
-      if (answered) {
-        return;
-      }
-      sent = answer.isEmpty() && open == 0 ? error : answer;
-      answered = !sent.isEmpty(); // Serf treats an empty response as no response.
+    if (!itsError.isEmpty()) {
+      error = itsError;
     }
-    if (!sent.isEmpty() && event instanceof QueryEvent query) {
-      responder.send(query, sent, handler);
+    // Serf treats an empty response as no response.
+    boolean isFirst = !answer.isEmpty() && !answered.getAndSet(true);
+    addQueues(-1); // Only now, so that the last handler sees the results of all others.
+    boolean fails = isDone() && !error.isEmpty() && !answered.getAndSet(true);
+    if ((isFirst || fails) && event instanceof QueryEvent query) {
+      responder.send(query, isFirst ? answer : error, handler);
     }
   }
 }

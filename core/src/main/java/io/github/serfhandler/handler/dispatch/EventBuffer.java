@@ -10,7 +10,8 @@ import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,8 @@ final class EventBuffer {
   private final EventCounters counters;
   private final Logger log;
 
-  @GuardedBy("this")
-  private final ArrayDeque<SerfEvent> events = new ArrayDeque<>();
+  /** Changes under the lock, together with the numbers below. Readers need no lock. */
+  private final Queue<SerfEvent> events = new LinkedBlockingQueue<>();
 
   @GuardedBy("this")
   private long bytes;
@@ -60,16 +61,16 @@ final class EventBuffer {
     }
   }
 
-  synchronized int count() {
+  int count() {
     return events.size();
   }
 
-  synchronized boolean isEmpty() {
+  boolean isEmpty() {
     return events.isEmpty();
   }
 
   /** Returns the oldest event; null if there is none. */
-  synchronized @Nullable SerfEvent peek() {
+  @Nullable SerfEvent peek() {
     return events.peek();
   }
 

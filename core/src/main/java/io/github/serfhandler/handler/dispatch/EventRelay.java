@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * Forwards user events directly to other nodes, so that a published value or a script's event
  * reaches all nodes within milliseconds. Gossip, which takes up to a second, delivers whatever is
- * lost. Thread-safe.
+ * lost. {@link #received} is confined to the task that reads the event stream.
  *
  * <p>Each node that receives an event forwards it to the members 1, 2, 4, 8, … positions after
  * itself in the member list. An event therefore reaches a thousand nodes in ten hops from any
@@ -70,7 +70,7 @@ public final class EventRelay implements SnapshotListener {
     }
   }
 
-  private synchronized boolean exceedsRateLimit() {
+  private boolean exceedsRateLimit() {
     long now = scheduler.nanoTime();
     if (events == 0 || now - second >= SECOND) {
       second = now;

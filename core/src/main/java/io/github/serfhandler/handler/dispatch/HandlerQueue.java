@@ -36,6 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +50,8 @@ import org.jspecify.annotations.Nullable;
  * kinds are pending, member events alternate with the others.
  *
  * <p>Each queue has one thread, which exits when idle. A call that exceeds its timeout is
- * interrupted. If it ignores the interrupt, only this handler is blocked.
+ * interrupted. If it ignores the interrupt, only this handler is blocked. The lock guards the
+ * queued events and the end of a call; the members are an immutable value.
  */
 final class HandlerQueue {
   private static final long KEEP_SECONDS = 10;
@@ -103,8 +106,10 @@ final class HandlerQueue {
           this::newThread,
           new ThreadPoolExecutor.DiscardPolicy());
 
-  @GuardedBy("this")
-  private final KnownMembers members;
+  private final AtomicReference<KnownMembers> members;
+
+  /** Grows after the change that it counts, so that a thread which reads it first misses none. */
+  private final AtomicLong revision = new AtomicLong();
 
   @GuardedBy("this")
   private final ArrayDeque<Delivery> waiting = new ArrayDeque<>();
@@ -130,14 +135,11 @@ final class HandlerQueue {
   @GuardedBy("this")
   private boolean lastWasMemberEvent;
 
-  /** The running call. It is written under the lock. */
+  /** The running call. It is cleared under the lock, so that no interrupt hits the next call. */
   private volatile @Nullable Call current;
 
   @GuardedBy("this")
   private CallHistory calls = CallHistory.EMPTY;
-
-  @GuardedBy("this")
-  private long revision;
 
   /**
    * Creates a closed queue.
@@ -148,7 +150,7 @@ final class HandlerQueue {
     this.scheduler = scheduler;
     this.handler = handler;
     this.context = context;
-    this.members = new KnownMembers(known, handler instanceof ScriptHandler);
+    this.members = new AtomicReference<>(new KnownMembers(known, null, /* hasFailed= */ false));
     executor.allowCoreThreadTimeOut(true);
   }
 
@@ -162,9 +164,9 @@ final class HandlerQueue {
   }
 
   /** Counts the changes of the status, except successful member events of a built-in handler. */
-  synchronized long revision() {
+  long revision() {
     changes.track();
-    return revision;
+    return revision.get();
   }
 
   private Thread newThread(Runnable task) {
@@ -196,8 +198,8 @@ final class HandlerQueue {
   }
 
   /** Returns whether the node has the role of the handler. */
-  synchronized boolean isOpen() {
-    return members.isActive();
+  boolean isOpen() {
+    return members.get().isActive();
   }
 
   /**
@@ -205,41 +207,36 @@ final class HandlerQueue {
    * change.
    */
   void retryFailed() {
-    synchronized (this) {
-      if (current != null || !members.retryFailed()) {
-        return;
-      }
+    if (current == null && members.getAndUpdate(KnownMembers::withRetry).hasFailed()) {
+      start();
     }
-    start();
   }
 
   /** Returns whether the handler has successfully processed the change to the given members. */
-  synchronized boolean hasProcessed(Map<String, Member> newest) {
-    return members.hasProcessed(newest);
+  boolean hasProcessed(Map<String, Member> newest) {
+    return members.get().hasProcessed(newest);
   }
 
   /** Returns the members as of the handler's last member event; empty if the queue is closed. */
-  synchronized Map<String, Member> known() {
+  Map<String, Member> known() {
     changes.track();
-    return members.known();
+    KnownMembers now = members.get();
+    return now.isActive() ? now.known() : Map.of();
   }
 
   /**
    * Opens the queue if it is closed, and schedules member events for any changes in the given
    * members.
    */
+  @SuppressWarnings("ReferenceEquality") // See KnownMembers.
   void update(Map<String, Member> newest) {
-    boolean opens;
-    boolean hasEvents;
-    synchronized (this) {
-      opens = !isOpen();
-      revision += opens ? 1 : 0;
-      hasEvents = members.update(newest);
-    }
-    if (opens) {
+    KnownMembers before =
+        members.getAndUpdate(now -> now.withNewest(newest, handler instanceof ScriptHandler));
+    if (!before.isActive()) {
+      revision.incrementAndGet();
       changes.fire();
     }
-    if (hasEvents) {
+    if (newest != before.newest()) {
       start();
     }
   }
@@ -249,14 +246,10 @@ final class HandlerQueue {
    * are still delivered. When the queue reopens, the handler receives all members as joined.
    */
   void close() {
-    synchronized (this) {
-      if (!isOpen()) {
-        return;
-      }
-      members.forget();
-      revision++;
+    if (members.getAndUpdate(KnownMembers::withoutRole).isActive()) {
+      revision.incrementAndGet();
+      changes.fire();
     }
-    changes.fire();
   }
 
   /** Drops all queued events at shutdown, and returns their number. */
@@ -286,7 +279,7 @@ final class HandlerQueue {
       waiting.add(delivery);
       added++;
       waitingBytes += delivery.bytes();
-      revision++;
+      revision.incrementAndGet();
     }
     if (beginsToOverflow) {
       log(
@@ -303,7 +296,7 @@ final class HandlerQueue {
   private Delivery next() {
     Delivery next = waiting.remove();
     waitingBytes -= next.bytes();
-    revision++;
+    revision.incrementAndGet();
     return next;
   }
 
@@ -319,8 +312,12 @@ final class HandlerQueue {
   /**
    * Returns the handler's status; empty if the node does not have the role and no call is running.
    */
-  synchronized Optional<HandlerStatus> status() {
+  Optional<HandlerStatus> status() {
     changes.track();
+    return untrackedStatus();
+  }
+
+  private synchronized Optional<HandlerStatus> untrackedStatus() {
     Call call = current;
     if (!isOpen() && call == null) {
       return Optional.empty();
@@ -336,33 +333,34 @@ final class HandlerQueue {
   }
 
   /** Adds the metrics of this handler, if the node has its role. */
-  synchronized void collect(String name, MetricSink sink) {
-    if (!isOpen() && current == null) {
+  void collect(String name, MetricSink sink) {
+    HandlerStatus status = untrackedStatus().orElse(null);
+    if (status == null) {
       return;
     }
     sink.gauge(
         "serf_handler_handler_queue_length",
         "Events queued for a handler.",
-        waiting.size(),
+        status.waiting(),
         "handler",
         name);
     sink.gauge(
         "serf_handler_handler_stuck",
         "Whether a handler ignores its timeout (1) or not (0).",
-        current != null && current.stuck ? 1 : 0,
+        status.state() == HandlerStatus.State.STUCK ? 1 : 0,
         "handler",
         name);
     sink.counter(
         "serf_handler_handler_events_dropped_total",
         "Events dropped because the queue of a handler was full.",
-        dropped,
+        status.dropped(),
         "handler",
         name);
     for (Outcome outcome : Outcome.values()) {
       sink.counter(
           "serf_handler_handler_calls_total",
           "Calls of a handler by outcome.",
-          calls.count(outcome),
+          status.calls().count(outcome),
           "handler",
           name,
           "outcome",
@@ -396,9 +394,8 @@ final class HandlerQueue {
     return current == null ? waiting.isEmpty() && newMembers() == null : current.stuck;
   }
 
-  @GuardedBy("this")
   private KnownMembers.@Nullable Change newMembers() {
-    return stopped ? null : members.change();
+    return stopped ? null : members.get().change();
   }
 
   /**
@@ -436,9 +433,13 @@ final class HandlerQueue {
   }
 
   /** Interrupts the running call, if any. */
-  synchronized void interrupt() {
-    if (current != null) {
-      current.thread.interrupt();
+  void interrupt() {
+    interrupt(current);
+  }
+
+  private synchronized void interrupt(@Nullable Call call) {
+    if (call != null && call == current) {
+      call.thread.interrupt();
     }
   }
 
@@ -467,11 +468,13 @@ final class HandlerQueue {
     try {
       boolean unused = prepare(delivery) && call(delivery.event(), delivery);
     } finally {
-      synchronized (this) {
-        processed++;
-        notifyAll();
-      }
+      finished(/* queuedEvents= */ 1);
     }
+  }
+
+  private synchronized void finished(int queuedEvents) {
+    processed += queuedEvents;
+    notifyAll();
   }
 
   private boolean prepare(Delivery delivery) {
@@ -499,11 +502,10 @@ final class HandlerQueue {
       // Only the last result matters, because each member event retries what failed before.
       failed = call(event, null);
     }
-    synchronized (this) {
-      members.delivered(change, failed);
-      revision += isBuiltIn() ? 0 : 1;
-      notifyAll();
-    }
+    boolean hasFailed = failed;
+    members.updateAndGet(now -> now.afterDelivery(change, hasFailed));
+    revision.addAndGet(isBuiltIn() ? 0 : 1);
+    finished(/* queuedEvents= */ 0);
     changes.fire();
   }
 
@@ -514,10 +516,8 @@ final class HandlerQueue {
   private boolean call(SerfEvent event, @Nullable Delivery delivery) {
     Call call = new Call(event, scheduler.clock().instant());
     boolean isRoutine = delivery == null && isBuiltIn();
-    synchronized (this) {
-      current = call;
-      revision += isRoutine ? 0 : 1;
-    }
+    current = call;
+    revision.addAndGet(isRoutine ? 0 : 1);
     changes.fire();
     Duration timeout = handler.timeout().orElse(context.limits().timeout());
     Future<?> deadline = after(timeout, () -> expire(call, timeout));
@@ -526,7 +526,7 @@ final class HandlerQueue {
     synchronized (this) {
       current = null;
       overflowed &= !waiting.isEmpty();
-      revision += isRoutine && !result.failed() && calls.failedInRow() == 0 ? 0 : 1;
+      revision.addAndGet(isRoutine && !result.failed() && calls.failedInRow() == 0 ? 0 : 1);
       calls = calls.with(result);
       notifyAll();
     }
@@ -578,11 +578,7 @@ final class HandlerQueue {
         Level.WARNING,
         " exceeded its timeout of %d ms (handlers.timeout, or its own) on %s and is being interrupted"
             .formatted(timeout.toMillis(), describe(call.event)));
-    synchronized (this) {
-      if (current == call) {
-        call.thread.interrupt();
-      }
-    }
+    interrupt(call);
     Future<?> unused = after(context.limits().stuckAfter(), () -> markStuck(call));
   }
 
@@ -592,7 +588,7 @@ final class HandlerQueue {
         return;
       }
       call.stuck = true;
-      revision++;
+      revision.incrementAndGet();
       notifyAll();
     }
     changes.fire();

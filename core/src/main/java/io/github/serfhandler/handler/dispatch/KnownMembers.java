@@ -7,66 +7,46 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the members last delivered to one handler and the latest members, so that the handler
- * receives the difference. Not thread-safe.
+ * The members last delivered to one handler and the latest members, whose difference the handler
+ * receives. Immutable.
  *
  * <p>Maps are compared by identity. Callers pass the same object for unchanged members, and a
  * different object counts as a change even if it is equal.
+ *
+ * @param known the members as of the handler's last member event, possibly in an earlier process
+ * @param newest the latest members; null while the node does not have the handler's role
+ * @param hasFailed whether the handler's last member event failed
  */
 @SuppressWarnings("ReferenceEquality")
-final class KnownMembers {
+record KnownMembers(
+    Map<String, Member> known, @Nullable Map<String, Member> newest, boolean hasFailed) {
   /** A membership change that has to be delivered to the handler. */
   record Change(Map<String, Member> before, Map<String, Member> after) {}
 
-  private final boolean outlastsProcess;
-
-  /** The members as of the handler's last member event. */
-  private Map<String, Member> known;
-
-  /** The latest members; null while the node does not have the handler's role. */
-  private @Nullable Map<String, Member> newest;
-
-  /** Whether the handler's last member event failed. */
-  private boolean hasFailed;
-
   /**
-   * Creates a tracker in the state in which the node does not have the handler's role.
+   * Returns the state in which the node has the handler's role and sees the given members.
    *
-   * @param known the members that an earlier process delivered to the handler
    * @param outlastsProcess whether the handler's state survives a restart, as the files of a script
    *     do; otherwise the handler receives all live members as joined
    */
-  KnownMembers(Map<String, Member> known, boolean outlastsProcess) {
-    this.known = known;
-    this.outlastsProcess = outlastsProcess;
+  KnownMembers withNewest(Map<String, Member> members, boolean outlastsProcess) {
+    if (newest != null || outlastsProcess) {
+      return new KnownMembers(known, members, hasFailed);
+    }
+    Map<String, Member> others = new HashMap<>(known);
+    members.values().stream()
+        .filter(member -> member.status() == MemberStatus.ALIVE)
+        .forEach(member -> others.remove(member.name()));
+    return new KnownMembers(others, members, hasFailed);
   }
 
   /**
-   * Records that the node has the handler's role and sees the given members. Returns whether they
-   * differ from the previous call.
+   * Returns the state in which the node has lost the handler's role. If it regains the role, all
+   * members are delivered as joined.
    */
-  boolean update(Map<String, Member> members) {
-    if (newest == null && !outlastsProcess) {
-      known = new HashMap<>(known);
-      members.values().stream()
-          .filter(member -> member.status() == MemberStatus.ALIVE)
-          .forEach(member -> known.remove(member.name()));
-    }
-    boolean isNew = members != newest;
-    newest = members;
-    return isNew;
-  }
-
-  /**
-   * Records that the node has lost the handler's role. If it regains the role, all members are
-   * delivered as joined.
-   */
-  void forget() {
-    if (newest != null) {
-      newest = null;
-      // Use a new map, so that delivered() can tell that a running call is obsolete.
-      known = new HashMap<>();
-    }
+  KnownMembers withoutRole() {
+    // Use a new map, so that afterDelivery() can tell that a running call is obsolete.
+    return newest == null ? this : new KnownMembers(new HashMap<>(), null, hasFailed);
   }
 
   /** Returns whether the node has the handler's role. */
@@ -79,37 +59,18 @@ final class KnownMembers {
     return newest == null || newest == known ? null : new Change(known, newest);
   }
 
-  /**
-   * Records that a change was delivered. The known members are not updated if the role was lost in
-   * the meantime.
-   */
-  void delivered(Change change, boolean failed) {
-    hasFailed = failed;
-    if (known == change.before) {
-      known = change.after;
-    }
+  /** Returns the state after a change. The known members stay if the role was lost meanwhile. */
+  KnownMembers afterDelivery(Change change, boolean failed) {
+    return new KnownMembers(known == change.before ? change.after : known, newest, failed);
   }
 
-  /** Marks the last change as pending again if it failed, and returns whether it did. */
-  boolean retryFailed() {
-    if (!hasFailed) {
-      return false;
-    }
-    hasFailed = false;
-    known = new HashMap<>(known);
-    return true;
+  /** Returns the state in which the last change is pending again if it failed. */
+  KnownMembers withRetry() {
+    return hasFailed ? new KnownMembers(new HashMap<>(known), newest, false) : this;
   }
 
   /** Returns whether the handler has successfully processed the change to the given members. */
   boolean hasProcessed(Map<String, Member> members) {
     return known == members && !hasFailed;
-  }
-
-  /**
-   * Returns the members as of the handler's last member event; empty if the node does not have the
-   * role.
-   */
-  Map<String, Member> known() {
-    return newest == null ? Map.of() : known;
   }
 }
