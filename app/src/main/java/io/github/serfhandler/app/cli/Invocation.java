@@ -8,11 +8,10 @@ import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.LocalStore;
 import java.io.PrintStream;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +25,7 @@ public final class Invocation {
   private final Timing timing;
   private final PrintStream out;
   private final PrintStream err;
-  private final Set<String> warned = Collections.synchronizedSet(new HashSet<>());
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final AtomicReference<@Nullable StopSignal> stopSignal;
 
   @GuardedBy("this")

@@ -63,9 +63,8 @@ public final class BackgroundLog extends OutputStream {
 
   private final LongAdder dropped = new LongAdder();
 
-  /** When the write in progress began; null if no thread is writing. */
-  @GuardedBy("this")
-  private @Nullable Long busySince;
+  /** When the write in progress began; null if no thread is writing. Set under the lock. */
+  private volatile @Nullable Long busySince;
 
   /** The thread that logs the last entry; null before {@link #endWith}. */
   private volatile @Nullable Thread lastWriter;
@@ -169,8 +168,9 @@ public final class BackgroundLog extends OutputStream {
   }
 
   /** Returns a warning while a write does not return. */
-  public synchronized List<Problem> problems() {
-    return busySince != null && Reactions.isDue(busySince + STALLED_NANOS - scheduler.nanoTime())
+  public List<Problem> problems() {
+    Long since = busySince;
+    return since != null && Reactions.isDue(since + STALLED_NANOS - scheduler.nanoTime())
         ? List.of(STALLED)
         : List.of();
   }

@@ -36,8 +36,7 @@ public final class EventLog extends OutputStream {
   @GuardedBy("this")
   private @Nullable FileChannel channel;
 
-  @GuardedBy("this")
-  private @Nullable IOException failure;
+  private volatile @Nullable IOException failure;
 
   /** Creates a log in a folder. Both folder and file are created by the first line. */
   public EventLog(Path folder) {
@@ -45,7 +44,7 @@ public final class EventLog extends OutputStream {
   }
 
   /** Returns why the file cannot be written; null if it can. */
-  public synchronized @Nullable IOException failure() {
+  public @Nullable IOException failure() {
     return failure;
   }
 
