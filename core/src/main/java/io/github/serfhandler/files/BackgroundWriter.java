@@ -4,8 +4,11 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.schedule.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -13,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Writes the latest state of a component to disk on a {@link WorkerThread}, so that the component
  * never waits for the disk. Thread-safe.
  *
- * <p>There is no queue: all requests that arrive during a write cause one further write. Until
- * {@link #start}, as in a short-lived command, and after {@link #close}, callers write on their own
- * thread.
+ * <p>All requests that arrive during a write cause one further write. Until {@link #start}, as in a
+ * short-lived command, and after {@link #close}, callers wait for the write.
+ *
+ * <p>Writes and {@linkplain #exclusively other tasks} run in order. The thread that finds none in
+ * progress runs its own, and then those that other threads have posted meanwhile.
  */
 public final class BackgroundWriter implements AutoCloseable {
   /** The longest wait of {@link #awaitBriefly}. A healthy disk needs a few milliseconds. */
@@ -30,8 +35,12 @@ public final class BackgroundWriter implements AutoCloseable {
   private final System.Logger log;
   private final WorkerThread worker;
 
-  /** Held during a write. */
-  private final Object writing = new Object();
+  /** The task in progress, followed by at most one for each waiting thread. */
+  @GuardedBy("this")
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+
+  /** The thread that runs the task in progress; null if there is none. */
+  private volatile @Nullable Thread runner;
 
   /** The number of requests so far. */
   @GuardedBy("this")
@@ -41,8 +50,8 @@ public final class BackgroundWriter implements AutoCloseable {
   @GuardedBy("this")
   private long written;
 
-  /** When the write in progress began; null if there is none. */
-  private volatile @Nullable Long busySince;
+  /** When the write in progress began. */
+  private volatile long busySince;
 
   /**
    * Creates a writer that is not started.
@@ -70,16 +79,13 @@ public final class BackgroundWriter implements AutoCloseable {
 
   /** Returns whether a write is in progress. */
   public boolean isBusy() {
-    return busySince != null;
+    return runner != null;
   }
 
   private long step() {
-    synchronized (this) {
-      if (written == requested) {
-        return WorkerThread.NEVER;
-      }
+    if (isPending()) {
+      flush();
     }
-    flush();
     return WorkerThread.NEVER;
   }
 
@@ -108,8 +114,7 @@ public final class BackgroundWriter implements AutoCloseable {
    * @return whether the write has ended
    */
   public boolean awaitBriefly() throws InterruptedException {
-    Long since = busySince;
-    long end = (since == null ? System.nanoTime() : since) + BRIEF_WAIT.toNanos();
+    long end = (isBusy() ? busySince : System.nanoTime()) + BRIEF_WAIT.toNanos();
     long number = requestNumbered();
     synchronized (this) {
       while (written < number) {
@@ -123,7 +128,7 @@ public final class BackgroundWriter implements AutoCloseable {
     }
   }
 
-  /** Writes on the calling thread, after any write in progress. */
+  /** Writes after any write in progress, and waits for that. */
   public void flush() {
     exclusively(() -> {
       long number;
@@ -138,14 +143,46 @@ public final class BackgroundWriter implements AutoCloseable {
     });
   }
 
-  /** Runs a task on the calling thread while no write is in progress. */
+  /** Runs a task between the writes, and waits for it. Its exceptions reach the caller. */
   public void exclusively(Runnable task) {
-    synchronized (writing) {
-      busySince = System.nanoTime();
+    if (Thread.currentThread().equals(runner)) {
+      task.run();
+      return;
+    }
+    CompletableFuture<@Nullable Throwable> failure = new CompletableFuture<>();
+    post(() -> {
       try {
         task.run();
-      } finally {
-        busySince = null;
+        failure.complete(null);
+      } catch (RuntimeException | Error e) {
+        failure.complete(e);
+      }
+    });
+    if (failure.join() instanceof Error error) {
+      throw error;
+    } else if (failure.join() instanceof RuntimeException exception) {
+      throw exception;
+    }
+  }
+
+  /** Queues a task that throws nothing, and runs the queue unless another thread does. */
+  private void post(Runnable task) {
+    Runnable next;
+    synchronized (this) {
+      next = tasks.isEmpty() ? task : null;
+      tasks.add(task);
+    }
+    if (next == null) {
+      StateFile.scheduleRetry(); // On another thread, a failed write cannot schedule its caller.
+    }
+    while (next != null) {
+      busySince = System.nanoTime();
+      runner = Thread.currentThread();
+      next.run();
+      runner = null;
+      synchronized (this) {
+        tasks.remove();
+        next = tasks.peek();
       }
     }
   }

@@ -1,6 +1,8 @@
 package io.github.serfhandler.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Scheduler;
@@ -63,6 +65,40 @@ class BackgroundWriterTest {
   @Test
   void writesOnTheCallersThreadUntilItIsStarted() {
     disk.release(1);
+    change();
+    assertThat(written).containsExactly(1);
+  }
+
+  @Test
+  void runsATaskAfterTheWriteInProgressAndWithoutALock() throws InterruptedException {
+    writer.start();
+    change();
+    begun.acquire();
+    Runnable task =
+        () -> {
+          log.log(System.Logger.Level.INFO, "after " + written); // The log asserts the rule.
+        };
+    Thread caller = new Thread(() -> writer.exclusively(task));
+    caller.start();
+    await().until(() -> caller.getState() == Thread.State.WAITING);
+
+    disk.release();
+    caller.join();
+
+    assertThat(log.lines()).containsExactly("INFO after [1]");
+    writer.close();
+  }
+
+  @Test
+  void passesOnTheFailureOfANestedTaskAndContinues() {
+    Runnable failing =
+        () -> {
+          throw new IllegalStateException("failed");
+        };
+    assertThatThrownBy(() -> writer.exclusively(() -> writer.exclusively(failing)))
+        .hasMessage("failed");
+
+    disk.release();
     change();
     assertThat(written).containsExactly(1);
   }
