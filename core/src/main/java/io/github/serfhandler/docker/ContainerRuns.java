@@ -111,10 +111,11 @@ final class ContainerRuns {
     writer.request();
   }
 
-  /** Returns whether a health status must be reported repeatedly, or an ended run will expire. */
+  /** Returns whether a health status must be repeated, or an ended run or a loop will expire. */
   boolean needsTimer() {
     return runs.values().stream()
-        .anyMatch(run -> run.isOver() || (run.ended == 0 && !run.health.isEmpty()));
+        .anyMatch(
+            run -> run.isOver() || isLooping(run) || (run.ended == 0 && !run.health.isEmpty()));
   }
 
   /** Makes {@link #save} write in the background. */
@@ -122,7 +123,7 @@ final class ContainerRuns {
     writer.start();
   }
 
-  /** Waits for the last write. The caller need not hold the watcher's lock. */
+  /** Waits for the last write. Any thread may call it. */
   void close() {
     writer.close();
   }
@@ -191,6 +192,10 @@ final class ContainerRuns {
     return isWithin(STOPPING, of(id).signalled);
   }
 
+  private boolean isLooping(Run run) {
+    return run.isLoop && isWithin(LOOP, run.restarted);
+  }
+
   private boolean isWithin(Duration period, long time) {
     // The clock may have been set back.
     return Math.abs(scheduler.clock().millis() - time) < period.toMillis();
@@ -199,7 +204,7 @@ final class ContainerRuns {
   /** Returns the crashes and crash loops. Such containers are not registered, so no check fails. */
   List<Problem> problems() {
     return runs.values().stream()
-        .filter(run -> run.hasCrashed || (run.isLoop && isWithin(LOOP, run.restarted)))
+        .filter(run -> run.hasCrashed || isLooping(run))
         .map(ContainerRuns::problem)
         .toList();
   }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.docker;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
@@ -12,8 +11,9 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Backoff;
 import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Loop;
 import io.github.serfhandler.schedule.Scheduler;
-import io.github.serfhandler.schedule.Trigger;
+import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.registry.Registrar;
 import java.io.IOException;
@@ -31,15 +31,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the containers of a Docker daemon and registers their services. Thread-safe.
  *
- * <p>The thread {@code docker-events} reads the event stream, and deregisters a container that
- * stops without asking Docker anything. All other events are hints for the thread {@code docker},
- * which inspects the container. That thread also lists all containers after each connection and
- * periodically, so a missed event only causes a delay.
+ * <p>A {@link Loop} owns the state, and never waits for Docker. The thread {@code docker-events}
+ * passes the events to it, and the loop deregisters a container that stops without asking Docker
+ * anything. All other events are hints to inspect the container. A second loop sends those
+ * requests, one at a time. It also lists all containers after each connection and periodically, so
+ * a missed event only causes a delay.
  */
 public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.docker");
@@ -60,58 +62,41 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private final Registrar registrar;
   private final long listNanos;
   private final WorkerThread events;
-  private final WorkerThread inspector;
+  private final Loop loop;
+  private final Loop requests;
+  private final Tracked<List<Problem>> problems = new Tracked<>(List.of());
+  private volatile @Nullable Host host;
+
+  /** Confined to the thread that reads the events. */
   private final Backoff reconnection = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-  /** Fires after each result of a request to Docker, because only those can start a problem. */
-  private final Trigger results = new Trigger();
-
-  @GuardedBy("this")
+  // The following fields are confined to the loop.
   private final ContainerRegistry registry;
-
-  @GuardedBy("this")
-  private @Nullable Host host;
-
-  @GuardedBy("this")
   private final ContainerRuns runs;
 
   /** The containers that an event has named since their last inspection began. */
-  @GuardedBy("this")
   private final Set<String> changed = new LinkedHashSet<>();
 
   /** The containers of the last listing that have not been inspected since. */
-  @GuardedBy("this")
   private final Set<String> listed = new LinkedHashSet<>();
 
   /** The names of the containers of the last listing, by ID. */
-  @GuardedBy("this")
   private Map<String, String> names = Map.of();
 
   /** The containers that do not ask to be registered. Labels and variables never change. */
-  @GuardedBy("this")
   private final Set<String> unlabelled = new HashSet<>();
 
   /** Why the last inspection of a container failed, by ID. */
-  @GuardedBy("this")
   private final Map<String, String> failures = new TreeMap<>();
 
-  @GuardedBy("this")
+  /** Why there is no event stream; null if there is one, or before the first attempt. */
+  private @Nullable Problem streamFailure;
+
+  private @Nullable Problem listFailure;
   private boolean isConnected;
-
-  /** Why there is no event stream; empty if there is one, or before the first attempt. */
-  @GuardedBy("this")
-  private String streamFailure = "";
-
-  @GuardedBy("this")
-  private String listFailure = "";
-
-  @GuardedBy("this")
+  private boolean isRequesting;
   private long nextListing;
-
-  @GuardedBy("this")
   private long nextHealthReport;
-
-  @GuardedBy("this")
   private boolean hasNewListing;
 
   /**
@@ -138,7 +123,8 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
       Duration timeout) {
     this.scheduler = scheduler;
     this.events = scheduler.worker(Activity.DOCKER_EVENTS);
-    this.inspector = scheduler.worker(Activity.DOCKER);
+    this.loop = scheduler.loop(Activity.DOCKER, LOG);
+    this.requests = scheduler.loop(Activity.DOCKER, LOG);
     this.nextListing = scheduler.nanoTime();
     this.nextHealthReport = scheduler.nanoTime();
     this.socket = socket;
@@ -148,6 +134,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     this.listNanos = listInterval.toNanos();
     this.runs = new ContainerRuns(scheduler, state);
     this.registry = new ContainerRegistry(registrar, runs);
+    loop.start(this::step);
   }
 
   @Override
@@ -160,41 +147,38 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     }
   }
 
-  synchronized void runOn(Host next) {
+  void runOn(Host next) {
     if (!next.equals(host)) {
       host = next;
-      listWithin(0);
       runs.start();
+      loop.post(() -> listWithin(0));
+      requests.start(() -> WorkerThread.NEVER);
       events.start(this::follow, LOG);
-      inspector.start(this::step, LOG);
     }
   }
 
-  @GuardedBy("this")
   private void listWithin(long nanos) {
     long time = scheduler.nanoTime() + nanos;
     nextListing = time - nextListing < 0 ? time : nextListing;
-    inspector.signal();
   }
 
   /** Reads the event stream until it fails, and returns the delay before the next attempt. */
   private long follow() throws InterruptedException {
-    String failure = events.interruptibly(this::stream);
-    synchronized (this) {
-      if (streamFailure.isEmpty()) {
-        LOG.log(Level.WARNING, unreachable(failure).toString());
+    Problem failure = unreachable(events.interruptibly(this::stream));
+    loop.post(() -> {
+      if (streamFailure == null) {
+        LOG.log(Level.WARNING, failure.toString());
       }
       isConnected = false;
       streamFailure = failure;
-    }
-    results.fire();
+    });
     return reconnection.next().toNanos();
   }
 
   private String stream() throws InterruptedException {
     try {
       engine.negotiate();
-      engine.stream(this::received, this::missed);
+      engine.stream(this::received, () -> await(this::missed));
       return "the event stream has ended";
     } catch (IOException e) {
       if (Thread.interrupted()) {
@@ -208,18 +192,39 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     return SafeText.escape(String.valueOf(failure.getMessage()));
   }
 
-  private synchronized void missed() {
+  /** Runs a task on the loop and waits for it, so that a flood of events cannot fill the queue. */
+  void await(Runnable task) {
+    try {
+      boolean unused =
+          loop.call(() -> {
+            task.run();
+            return true;
+          });
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The next read of the stream fails.
+    } catch (RejectedExecutionException e) {
+      // This watcher is closed.
+    }
+  }
+
+  private void missed() {
     if (!isConnected) {
       LOG.log(Level.INFO, "following the containers of Docker at " + socket);
     }
     listWithin(isConnected ? RETRY_NANOS : 0);
     isConnected = true;
-    streamFailure = "";
+    streamFailure = null;
   }
 
-  private synchronized void received(ContainerEvent event) {
+  private void received(ContainerEvent event) {
     reconnection.reset();
-    if (event.kind() == ContainerEvent.Kind.IRRELEVANT || unlabelled.contains(event.id())) {
+    if (event.kind() != ContainerEvent.Kind.IRRELEVANT) {
+      await(() -> apply(event));
+    }
+  }
+
+  private void apply(ContainerEvent event) {
+    if (unlabelled.contains(event.id())) {
       return;
     }
     if (runs.stops(event)) {
@@ -227,50 +232,53 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     }
     if (changed.size() < MAX_PENDING) {
       changed.add(event.id());
-      inspector.signal();
     } else {
       listWithin(0);
     }
   }
 
-  /** Does one request's worth of work, and returns the nanoseconds until there is more. */
-  private long step() throws InterruptedException {
-    String id;
-    boolean isEvent;
-    synchronized (this) {
-      if (!isConnected) {
-        return WorkerThread.NEVER;
-      }
-      long now = scheduler.nanoTime();
-      if (now - nextHealthReport >= 0 && listFailure.isEmpty()) {
-        registry.reportHealth();
-        nextHealthReport = now + HEALTH_NANOS;
-      }
-      isEvent = !changed.isEmpty();
-      id = (isEvent ? changed : listed).stream().findFirst().orElse(null);
-      if (id != null) {
-        changed.remove(id);
-        listed.remove(id);
-      } else {
-        removeStale();
-        runs.save();
-        if (nextListing - now > 0) {
-          return runs.needsTimer() ? Math.min(nextListing - now, HEALTH_NANOS) : nextListing - now;
-        }
-        nextListing = now + listNanos;
-      }
+  private long step() {
+    long wait = isConnected && !isRequesting ? startRequest() : WorkerThread.NEVER;
+    problems.set(findProblems());
+    return wait;
+  }
+
+  /** Starts the next request if one is due, and returns the nanoseconds until the next call. */
+  private long startRequest() {
+    long now = scheduler.nanoTime();
+    if (now - nextHealthReport >= 0 && listFailure == null) {
+      registry.reportHealth();
+      nextHealthReport = now + HEALTH_NANOS;
     }
-    if (id == null) {
-      list();
-    } else {
-      inspect(id, isEvent);
+    boolean isEvent = !changed.isEmpty();
+    String id = (isEvent ? changed : listed).stream().findFirst().orElse(null);
+    if (id != null) {
+      changed.remove(id);
+      listed.remove(id);
+      return request(() -> inspect(id, isEvent));
     }
-    results.fire();
-    return 0;
+    removeStale();
+    runs.save();
+    if (nextListing - now > 0) {
+      return runs.needsTimer() ? Math.min(nextListing - now, HEALTH_NANOS) : nextListing - now;
+    }
+    nextListing = now + listNanos;
+    return request(this::list);
+  }
+
+  private long request(Loop.Message request) {
+    isRequesting =
+        requests.post(() -> {
+          try {
+            request.run();
+          } finally {
+            loop.post(() -> isRequesting = false);
+          }
+        });
+    return WorkerThread.NEVER;
   }
 
   /** Removes what an earlier process has left, once all listed containers have been inspected. */
-  @GuardedBy("this")
   private void removeStale() {
     Host node = host;
     if (hasNewListing && node != null) {
@@ -283,102 +291,117 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     }
   }
 
-  @GuardedBy("this")
   private String name(String id) {
     return names.getOrDefault(id, SafeText.shorten(id, 15));
   }
 
+  /** Runs on the loop of the requests. */
   private void list() throws InterruptedException {
     try {
-      Map<String, String> running = inspector.interruptibly(engine::running);
-      synchronized (this) {
-        names = new HashMap<>(running);
-        listFailure = "";
-        hasNewListing = true;
-        runs.listed(running.keySet());
-        changed.addAll(runs.crashed()); // Their removal may have been missed.
-        unlabelled.retainAll(running.keySet());
-        failures.keySet().retainAll(running.keySet());
-        for (String id : registry.ids()) {
-          if (!running.containsKey(id)) {
-            registry.remove(id);
-          }
-        }
-        listed.addAll(running.keySet());
-        listed.removeAll(unlabelled);
-      }
+      Map<String, String> running = requests.interruptibly(engine::running);
+      loop.post(() -> listed(running));
     } catch (IOException e) {
-      synchronized (this) {
-        listFailure = "cannot list the containers: " + describe(e);
+      Problem failure = unreachable("cannot list the containers: " + describe(e));
+      loop.post(() -> {
+        listFailure = failure;
         listWithin(RETRY_NANOS);
-      }
+      });
     }
   }
 
+  private void listed(Map<String, String> running) {
+    names = new HashMap<>(running);
+    listFailure = null;
+    hasNewListing = true;
+    runs.listed(running.keySet());
+    changed.addAll(runs.crashed()); // Their removal may have been missed.
+    unlabelled.retainAll(running.keySet());
+    failures.keySet().retainAll(running.keySet());
+    for (String id : registry.ids()) {
+      if (!running.containsKey(id)) {
+        registry.remove(id);
+      }
+    }
+    listed.addAll(running.keySet());
+    listed.removeAll(unlabelled);
+  }
+
+  /** Runs on the loop of the requests. */
   private void inspect(String id, boolean isEvent) throws InterruptedException {
     try {
-      Container container = inspector.interruptibly(() -> engine.container(id)).orElse(null);
+      Container container = requests.interruptibly(() -> engine.container(id)).orElse(null);
       ContainerNetwork network =
           container != null && container.isRunning() && container.asksForRegistration()
-              ? inspector.interruptibly(() ->
+              ? requests.interruptibly(() ->
                   container
                       .network()
                       .completed(engine, areBridgesRouted, container.labelledNetworks()))
               : null;
-      synchronized (this) {
-        failures.remove(id);
-        if (container == null) {
-          runs.forget(id);
-        } else if (container.asksForRegistration()) {
-          runs.inspected(id, container); // In a fast crash loop, events overtake every result.
-        }
-        Host node = host;
-        if (changed.contains(id)) {
-          return; // An event has overtaken the result.
-        } else if (container != null && network != null && node != null && !runs.isStopping(id)) {
-          ContainerServices wanted = ContainerServices.of(container, network, node);
-          registry.update(id, container, wanted);
-          if (isEvent && wanted.services.isEmpty()) {
-            listWithin(RETRY_NANOS); // Some engines publish the ports only after the start.
-          }
-        } else if (container != null && !container.asksForRegistration()) {
-          unlabelled.add(id);
-        } else {
-          registry.ended(id, container == null ? 0 : container.exitStatus());
-        }
-      }
+      loop.post(() -> inspected(id, container, network, isEvent));
     } catch (IOException e) {
-      synchronized (this) {
+      loop.post(() -> {
         if (failures.put(id, describe(e)) == null) {
           listWithin(RETRY_NANOS);
         }
+      });
+    }
+  }
+
+  private void inspected(
+      String id,
+      @Nullable Container container,
+      @Nullable ContainerNetwork network,
+      boolean isEvent) {
+    failures.remove(id);
+    if (container == null) {
+      runs.forget(id);
+    } else if (container.asksForRegistration()) {
+      runs.inspected(id, container); // In a fast crash loop, events overtake every result.
+    }
+    Host node = host;
+    if (changed.contains(id)) {
+      return; // An event has overtaken the result.
+    } else if (container != null && network != null && node != null && !runs.isStopping(id)) {
+      ContainerServices wanted = ContainerServices.of(container, network, node);
+      registry.update(id, container, wanted);
+      if (isEvent && wanted.services.isEmpty()) {
+        listWithin(RETRY_NANOS); // Some engines publish the ports only after the start.
       }
+    } else if (container != null && !container.asksForRegistration()) {
+      unlabelled.add(id);
+    } else {
+      registry.ended(id, container == null ? 0 : container.exitStatus());
     }
   }
 
   /** Returns the problems with Docker and with single containers. */
-  public synchronized List<Problem> problems() {
-    List<Problem> problems = new ArrayList<>(registry.problems());
-    problems.addAll(runs.problems());
-    String failure = streamFailure.isEmpty() ? listFailure : streamFailure;
-    if (!failure.isEmpty()) {
-      problems.add(unreachable(failure));
-      return problems;
+  public List<Problem> problems() {
+    return problems.get();
+  }
+
+  /** Call it on the loop. */
+  List<Problem> findProblems() {
+    List<Problem> found = new ArrayList<>(registry.problems());
+    found.addAll(runs.problems());
+    Problem failure = streamFailure == null ? listFailure : streamFailure;
+    if (failure != null) {
+      found.add(failure);
+      return List.copyOf(found);
     }
     for (Map.Entry<String, String> one : failures.entrySet()) {
       String name = name(one.getKey());
-      problems.add(
+      found.add(
           Problem.warning(
                   ProblemCode.DOCKER_UNREACHABLE, "the container " + name + " cannot be inspected")
               .because(one.getValue())
               .fix("try docker inspect " + name + ", and see Docker's log")
               .naming(name));
     }
-    return problems;
+    return List.copyOf(found);
   }
 
   public Input problemChanges() {
-    return results;
+    return problems;
   }
 
   private Problem unreachable(String reason) {
@@ -398,12 +421,13 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   /** Stops following the containers. Their services stay registered. */
   @Override
   public void close() {
-    WorkerThread.closeAll(List.of(events, inspector), TIMEOUT);
-    ContainerRuns last;
-    synchronized (this) {
+    requests.close();
+    WorkerThread.closeAll(List.of(events), TIMEOUT);
+    await(() -> {
+      isConnected = false;
       runs.save();
-      last = runs;
-    }
-    last.close();
+    });
+    loop.close();
+    runs.close();
   }
 }

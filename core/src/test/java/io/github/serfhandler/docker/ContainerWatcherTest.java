@@ -110,15 +110,19 @@ class ContainerWatcherTest {
                 .containsExactlyInAnyOrder(endpoints));
   }
 
+  /** Includes the problems of the change that the loop is making. */
   private List<Problem> problems() {
-    return requireNonNull(watcher).problems();
+    AtomicReference<List<Problem>> found = new AtomicReference<>(List.of());
+    requireNonNull(watcher).await(() -> found.set(watcher.findProblems()));
+    return found.get();
   }
 
   /** The clock stands still, so only an event makes the task read the problems again. */
   private void awaitProblem(String text) {
     AtomicReference<List<Problem>> found = new AtomicReference<>(List.of());
     Reactions reactions = new Reactions(() -> 0, () -> {});
-    reactions.add("problems", Duration.ZERO, watcher.problemChanges(), () -> found.set(problems()));
+    reactions.add(
+        "problems", Duration.ZERO, watcher.problemChanges(), () -> found.set(watcher.problems()));
     await()
         .untilAsserted(() -> {
           long unused = reactions.run();
@@ -176,6 +180,20 @@ class ContainerWatcherTest {
     requireNonNull(watcher).close();
     add("witness", 2); // Inspected after web.
     follow("witness:2");
+  }
+
+  @Test
+  void deregistersAStoppingContainerWhileAnInspectionHangs() throws IOException {
+    add("web", 1);
+    follow("web:1");
+    engine.replaced.put("/containers/slow/json", FakeEngine.HANG);
+    engine.event("start", "slow", "");
+    await().until(() -> engine.requests.stream().anyMatch(line -> line.contains("/slow/")));
+
+    engine.event("kill", "web", "\"signal\": \"15\"");
+
+    awaitServices();
+    assertThat(problems()).as("the inspection has not timed out").isEmpty();
   }
 
   @Test
