@@ -26,8 +26,7 @@ final class UserTasks implements AutoCloseable {
   @GuardedBy("this")
   private final Map<Owner, Integer> running = new HashMap<>();
 
-  @GuardedBy("this")
-  private boolean isClosed;
+  private volatile boolean isClosed;
 
   /**
    * Creates an instance without starting any threads.
@@ -92,7 +91,7 @@ final class UserTasks implements AutoCloseable {
 
   /** Rejects further tasks; those in progress continue. */
   @Override
-  public synchronized void close() {
+  public void close() {
     isClosed = true;
   }
 }

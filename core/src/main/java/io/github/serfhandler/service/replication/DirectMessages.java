@@ -1,7 +1,6 @@
 package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
@@ -99,15 +98,13 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** The port of the local Serf agent; null before the first self-test. */
   volatile @Nullable LocalPort local;
 
-  @GuardedBy("this")
-  private @Nullable Sent last;
+  private volatile @Nullable Sent last;
 
   /** The Lamport time for messages, -1 if it is not known. */
-  @GuardedBy("this")
-  private long time = -1;
+  private volatile long time = -1;
 
-  @GuardedBy("this")
-  private long timeRead;
+  /** When the last request for {@link #time} began. */
+  private volatile long timeRead;
 
   /**
    * Creates a sender, which becomes usable shortly after {@link #connected} is called.
@@ -154,9 +151,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * Schedules a self-test. Call this method whenever the Serf agent's event stream is established.
    */
   public void connected() {
-    synchronized (this) {
-      time = -1;
-    }
+    time = -1;
     connections.incrementAndGet();
     tester.connected();
   }
@@ -237,19 +232,14 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
     long now = scheduler.nanoTime();
     Payload content = Payload.of(payload);
-    Sent message;
-    synchronized (this) {
-      message = last;
-    }
+    Sent message = last;
     if (message == null
         || now - message.time > REPEAT_TIME.toNanos()
         || !message.payload.equals(content)) {
       message = new Sent(content, Payload.of(SerfMessage.query(NAME, payload, ltime)), now);
     }
     transmit(to, message.query.bytes(), overTcp, isChange);
-    synchronized (this) {
-      last = message;
-    }
+    last = message;
     tester.testIfDue();
   }
 
@@ -264,10 +254,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       return;
     }
     List<InetSocketAddress> to = addresses(members);
-    long known;
-    synchronized (this) {
-      known = time;
-    }
+    long known = time;
     if (known < 0) {
       sendWithTime(to, payload, /* overTcp= */ false, /* isChange= */ true);
       return;
@@ -280,9 +267,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         /* isChange= */ true,
         ltime -> {
           long behind = ltime - known;
-          synchronized (this) {
-            last = behind == 0 ? sent : null;
-          }
+          last = behind == 0 ? sent : null;
           if (behind < 0 || behind >= MAX_BEHIND) {
             send(to, payload, ltime, /* overTcp= */ false, /* isChange= */ true);
           }
@@ -310,9 +295,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Sends a self-test to the local Serf agent, after waiting for its Lamport time. */
   void sendTest(InetSocketAddress port, byte[] payload, boolean alsoOverTcp) {
-    synchronized (this) {
-      time = -1; // The agent may have been restarted.
-    }
+    time = -1; // The agent may have been restarted.
     long ltime = lamportTime();
     if (ltime >= 0) {
       byte[] query = SerfMessage.query(NAME, payload, ltime);
@@ -414,7 +397,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /** Returns the cached Lamport time if it is recent, and otherwise -1. */
-  private synchronized long recentTime() {
+  private long recentTime() {
     return scheduler.nanoTime() - timeRead < LAMPORT_CACHE_TIME.toNanos() ? time : -1;
   }
 
@@ -424,24 +407,18 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * far behind their clock.
    */
   private long lamportTime() {
-    synchronized (this) {
-      if (recentTime() >= 0) {
-        return time;
-      }
-      // Other threads use the cached time instead of waiting for a hanging agent.
-      timeRead = scheduler.nanoTime();
+    long recent = recentTime();
+    if (recent >= 0) {
+      return recent;
     }
+    // Other threads use the cached time instead of waiting for a hanging agent.
+    timeRead = scheduler.nanoTime();
     try {
-      long read = client.stats().queryTime() - 1;
-      synchronized (this) {
-        time = read;
-      }
+      time = client.stats().queryTime() - 1;
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot read the time of the Serf agent: " + e.getMessage());
     }
-    synchronized (this) {
-      return time;
-    }
+    return time;
   }
 
   /**

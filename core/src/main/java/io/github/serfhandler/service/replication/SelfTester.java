@@ -2,7 +2,6 @@ package io.github.serfhandler.service.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEnd;
@@ -137,15 +136,14 @@ final class SelfTester implements AutoCloseable {
   /** Why the last self-test failed. */
   private volatile String reason = "";
 
-  /**
-   * When the next self-test is due, in {@link System#nanoTime} units; null if none is scheduled.
-   */
-  @GuardedBy("this")
-  private @Nullable Long due;
+  /** Whether a self-test has to start as soon as possible. */
+  private final AtomicBoolean isRequested = new AtomicBoolean();
+
+  /** When a failed self-test is repeated; null if none is. Only the worker writes it. */
+  private volatile @Nullable Long retryAt;
 
   /** When a self-test message last arrived on the event stream; null if none has. */
-  @GuardedBy("this")
-  private @Nullable Long returned;
+  private volatile @Nullable Long returned;
 
   SelfTester(
       Scheduler scheduler,
@@ -176,20 +174,16 @@ final class SelfTester implements AutoCloseable {
 
   /** Schedules a test unless one is scheduled or has arrived recently. */
   void testIfDue() {
-    if (isTestDue()) {
+    Long last = returned;
+    if (!isRequested.get()
+        && retryAt == null
+        && (last == null || scheduler.nanoTime() - last > TEST_INTERVAL.toNanos())) {
       testSoon();
     }
   }
 
-  private synchronized boolean isTestDue() {
-    return due == null
-        && (returned == null || scheduler.nanoTime() - returned > TEST_INTERVAL.toNanos());
-  }
-
   void testSoon() {
-    synchronized (this) {
-      due = scheduler.nanoTime();
-    }
+    isRequested.set(true);
     worker.signal();
   }
 
@@ -256,26 +250,18 @@ final class SelfTester implements AutoCloseable {
 
   /** Runs a self-test if one is due, and returns the nanoseconds until the next call. */
   private long work() throws InterruptedException {
-    synchronized (this) {
-      if (due == null) {
-        return WorkerThread.NEVER;
-      }
-      long left = due - scheduler.nanoTime();
-      if (left > 0) {
-        return left;
-      }
-      due = null;
+    Long due = retryAt;
+    long left = due == null ? WorkerThread.NEVER : due - scheduler.nanoTime();
+    if (!isRequested.getAndSet(false) && left > 0) {
+      return left;
     }
+    retryAt = null;
     boolean wasFailing = failures.get() > 0;
     Duration next = test();
     if (wasFailing || failures.get() > 0) {
       outcomes.fire();
     }
-    synchronized (this) {
-      if (!next.isZero() && due == null) {
-        due = scheduler.nanoTime() + next.toNanos();
-      }
-    }
+    retryAt = next.isZero() ? null : scheduler.nanoTime() + next.toNanos();
     return 0;
   }
 
@@ -462,14 +448,12 @@ final class SelfTester implements AutoCloseable {
     long sent = System.nanoTime();
     long first = firstTestAt == null ? sent : firstTestAt;
     firstTestAt = first;
-    synchronized (this) {
-      if (returned != null && returned - first >= 0) {
-        return true;
-      }
+    if (hasReturnedSince(first)) {
+      return true;
     }
     sender.sendTest(port, test, /* alsoOverTcp= */ testsSent++ >= UDP_TESTS);
     synchronized (this) {
-      while (returned == null || returned - first < 0) {
+      while (!hasReturnedSince(first)) {
         long left = sent + TEST_TIMEOUT.toNanos() - System.nanoTime();
         if (left <= 0) {
           return false;
@@ -478,6 +462,11 @@ final class SelfTester implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  private boolean hasReturnedSince(long time) {
+    Long last = returned;
+    return last != null && last - time >= 0;
   }
 
   /**

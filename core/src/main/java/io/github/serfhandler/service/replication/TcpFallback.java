@@ -7,11 +7,11 @@ import io.github.serfhandler.schedule.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
@@ -81,12 +81,11 @@ final class TcpFallback {
   @GuardedBy("this")
   private final Map<String, Probe> probes = new TreeMap<>();
 
-  @GuardedBy("this")
-  private final Map<String, Received> received = new HashMap<>();
+  /** Only the thread that receives messages adds entries. */
+  private final Map<String, Received> received = new ConcurrentHashMap<>();
 
   /** Until when each node gets changes over TCP. */
-  @GuardedBy("this")
-  private final Map<String, Long> tcpUntil = new HashMap<>();
+  private final Map<String, Long> tcpUntil = new ConcurrentHashMap<>();
 
   TcpFallback(RandomGenerator random, IntSupplier clusterSize) {
     this.random = random;
@@ -127,7 +126,7 @@ final class TcpFallback {
    * Records a request from another node, and returns whether its response needs TCP. Any other
    * response must use only UDP if it fits a packet, because it may answer a probe.
    */
-  synchronized boolean requestReceived(String node, String id, long now) {
+  boolean requestReceived(String node, String id, long now) {
     boolean needsTcp = isPadded(id);
     if (!needsTcp) {
       Received last = received.get(node);
@@ -142,7 +141,7 @@ final class TcpFallback {
   }
 
   /** Returns whether changes for a node have to be sent over TCP, in addition to UDP. */
-  synchronized boolean needsTcp(String node, long now) {
+  boolean needsTcp(String node, long now) {
     Long until = tcpUntil.get(node);
     return until != null && until - now > 0;
   }
@@ -224,7 +223,7 @@ final class TcpFallback {
   }
 
   /** Forgets the requests of nodes that are no longer members. */
-  synchronized void retain(Set<String> members) {
+  void retain(Set<String> members) {
     received.keySet().retainAll(members);
     tcpUntil.keySet().retainAll(members);
   }
