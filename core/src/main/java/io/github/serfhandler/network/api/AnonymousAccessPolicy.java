@@ -40,10 +40,8 @@ record AnonymousAccessPolicy(
     return newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
   }
 
-  /**
-   * Rejects a service unless its address is on this machine and its product is one of this node's.
-   */
-  void requireOwn(LocalService service) {
+  /** Rejects a service unless its address is on this machine. */
+  void requireOwnAddress(LocalService service) {
     InetAddress address = service.addr();
     if (address != null && !addresses.isLocal(address, ownAddress())) {
       throw forbidden(
@@ -51,6 +49,10 @@ record AnonymousAccessPolicy(
               + Addresses.text(address),
           "");
     }
+  }
+
+  /** Rejects a service unless its product is one of this node's. */
+  void requireOwnProduct(LocalService service) {
     Optional<Set<String>> products = services.registrar().ownProducts();
     if (!service.product().isEmpty()
         && products.isPresent()

@@ -212,16 +212,16 @@ final class HostNames implements AutoCloseable {
    */
   private boolean isAllowed(LocalService moved) {
     try {
-      openAccess.requireOwn(moved);
+      openAccess.requireOwnAddress(moved);
+      openAccess.requireOwnProduct(moved);
       return true;
     } catch (HttpException e) {
       InetAddress address = moved.addr();
       if (address != null) {
         refused.put(moved.id(), address);
       }
-      LOG.log(
-          Level.WARNING,
-          "cannot update " + moved + " to the address of its host name: " + e.getMessage());
+      String text = "cannot update " + moved + " to the address of its host name: ";
+      services.afterTransaction(() -> LOG.log(Level.WARNING, text + e.getMessage()));
       return false;
     }
   }

@@ -27,6 +27,7 @@ import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.Registrar;
 import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.util.Addresses;
 import java.lang.System.Logger.Level;
@@ -214,9 +215,9 @@ public final class RegistrationApi implements AutoCloseable {
         services.drainer().loadChanges().thenCompose(loaded -> handler.handle(request));
   }
 
-  private synchronized CompletableFuture<String> apply(
+  private CompletableFuture<String> apply(
       ServerRequest request, Consumer<ServerRequest> change, Duration timeout) {
-    // Hold the lock so that the access check still holds when the change is applied.
+    // The change is one transaction, so its access check still holds when it is applied.
     return services.saving(() -> change.accept(request), timeout);
   }
 
@@ -334,28 +335,28 @@ public final class RegistrationApi implements AutoCloseable {
             }));
   }
 
-  private synchronized CompletableFuture<String> register(
+  private CompletableFuture<String> register(
       Sender sender,
       RegistrationBody body,
       String product,
       HostNames.ResolvedAddress resolved,
       boolean isReplacing) {
-    LocalService registered = body.service(product, resolved.address());
-    if (!resolved.isKnown()) {
-      registered = atLastAddress(body, registered);
-    }
-    LocalService service =
-        isReplacing
-            ? registered
-            : services.registrar().withSeparateChecks(registered, owner(sender));
+    LocalService parsed = body.service(product, resolved.address());
+    LocalService service = resolved.isKnown() ? parsed : atLastAddress(body, parsed);
     if (!sender.allowed()) {
-      openAccess.requireOwn(service);
+      openAccess.requireOwnAddress(service);
     }
-    CompletableFuture<String> saved =
-        services.saving(
-            () -> services.publish(() -> services.registrar().register(service, owner(sender))),
-            SAVE_TIMEOUT);
-    registered.checks().forEach(this::reportIfUnusable);
+    Runnable change =
+        () -> {
+          if (!sender.allowed()) {
+            openAccess.requireOwnProduct(service);
+          }
+          Registrar registrar = services.registrar();
+          Owner by = owner(sender);
+          registrar.register(isReplacing ? service : registrar.withSeparateChecks(service, by), by);
+        };
+    CompletableFuture<String> saved = services.saving(() -> services.publish(change), SAVE_TIMEOUT);
+    service.checks().forEach(this::reportIfUnusable);
     if (service.details().isUnresolved()) {
       warnOnce(
           "%s will not be announced until its Address %s can be resolved"
@@ -411,7 +412,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void warnOnce(String found) {
     if (reported.size() < MAX_REPORTS && reported.add(found)) {
-      log.log(Level.WARNING, "the registration of " + found);
+      services.afterTransaction(() -> log.log(Level.WARNING, "the registration of " + found));
     }
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.check;
 
 import io.github.serfhandler.service.definition.LocalService;
 import java.lang.System.Logger.Level;
+import java.util.function.BiConsumer;
 
 /** Keeps the messages about one check from being logged at every run. Not thread-safe. */
 public final class CheckLog {
@@ -21,7 +22,7 @@ public final class CheckLog {
    * @param result the result after the check's option {@code warning} has been applied
    */
   public void warnOnce(
-      LocalService service, CheckSpec spec, CheckResult result, System.Logger log) {
+      LocalService service, CheckSpec spec, CheckResult result, BiConsumer<Level, String> log) {
     if (result.status() == HealthStatus.WARNING
         && result.problem().isEmpty()
         && spec.kind() != CheckKind.ALIAS // The notice is logged for the aliased check.
@@ -29,7 +30,7 @@ public final class CheckLog {
       hasLoggedWarning = true;
       CheckKind kind = spec.kind();
       String found = kind == CheckKind.RUN ? "exit status 1 (warning)" : "the status warning";
-      log.log(
+      log.accept(
           Level.WARNING,
           "check %s of %s has %s, which leaves the instance in rotation; to take it out of rotation, %s"
               .formatted(spec.id(), service, found, remedy(service, kind)));

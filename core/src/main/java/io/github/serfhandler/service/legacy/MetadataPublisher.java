@@ -33,6 +33,7 @@ import io.github.serfhandler.schedule.Tracked;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.service.legacy.MetadataPlan.Other;
 import io.github.serfhandler.service.registry.PassLimiter;
+import io.github.serfhandler.service.replication.LocalRecord;
 import io.github.serfhandler.service.replication.RecordedService;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.RateLimiter;
@@ -98,7 +99,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private final WorkerThread worker;
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
-  private volatile SortedMap<String, RecordedService> recorded = new TreeMap<>();
+  private volatile Supplier<SortedMap<String, RecordedService>> recorded = TreeMap::new;
 
   private final Tracked<Boolean> hasSnapshot = new Tracked<>(false);
   private final Tracked<Boolean> hasKeys = new Tracked<>(false);
@@ -260,7 +261,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
     passes.begin();
     long next = publish(scheduler.nanoTime());
-    passes.end(recorded.size());
+    passes.end(recorded.get().size());
     return next;
   }
 
@@ -293,9 +294,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     worker.signal();
   }
 
-  /** Updates the entries of this node's service record. Does not block. */
-  public void show(SortedMap<String, RecordedService> services) {
-    recorded = services;
+  /** Notes that this node's service record has changed. Does not block. */
+  public void show(LocalRecord record) {
+    recorded = record::services;
     worker.signal();
   }
 
@@ -393,17 +394,20 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         all.put(new Service(product, node.service()), new TreeMap<>());
       }
     });
-    recorded.forEach((endpoint, entry) -> {
-      for (ServiceRegistration one :
-          new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).node().services()) {
-        InstanceMetadata full = entry.metadata();
-        boolean warns = entry.state() == RecordedService.State.WARNS;
-        all.computeIfAbsent(new Service(one.product(), one.service()), name -> new TreeMap<>())
-            .put(
-                NodeMetadata.instanceId(one.addr(), one.port()),
-                new InstanceMetadata(full.labels(), full.taggedAddresses(), full.weights(), warns));
-      }
-    });
+    recorded
+        .get()
+        .forEach((endpoint, entry) -> {
+          for (ServiceRegistration one :
+              new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).node().services()) {
+            InstanceMetadata full = entry.metadata();
+            boolean warns = entry.state() == RecordedService.State.WARNS;
+            all.computeIfAbsent(new Service(one.product(), one.service()), name -> new TreeMap<>())
+                .put(
+                    NodeMetadata.instanceId(one.addr(), one.port()),
+                    new InstanceMetadata(
+                        full.labels(), full.taggedAddresses(), full.weights(), warns));
+          }
+        });
     return all;
   }
 

@@ -98,21 +98,21 @@ final class AnnouncedTags implements RegistryWriter.Part {
     this.recorded = recorded;
   }
 
-  /**
-   * Loads the state that a previous process saved in a directory, and saves future changes there.
-   */
-  void open(FileStore store, Path confDir) {
-    boolean isFirst = file == null;
+  /** Reads the state that a previous process saved; see {@link Registrations#prepareOpen}. */
+  Runnable prepareOpen(FileStore store, Path confDir) {
     StateFile next = new StateFile(store, confDir, FILE, LOG);
-    file = next;
     version = next.fingerprint();
-    if (isFirst) {
-      own = next.read(ManagedTags.NONE, ManagedTags::parse);
-      latest = own;
-      saved.addAll(own.services());
-    } else {
-      save(); // This process has switched directories, so its state is newer than the file.
-    }
+    ManagedTags found = file == null ? next.read(ManagedTags.NONE, ManagedTags::parse) : null;
+    return () -> {
+      file = next;
+      if (found != null) {
+        own = found;
+        latest = own;
+        saved.addAll(own.services());
+      } else {
+        save(); // This process has switched directories, so its state is newer than the file.
+      }
+    };
   }
 
   /** Writes a change without fsync, because a tag update waits for it. The next write syncs it. */

@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * tags, subject to its rate limit.
  */
 final class Announcer {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /**
    * How long a computed service record stays valid, so that the thread that sets the tags can reuse
@@ -98,13 +97,13 @@ final class Announcer {
   boolean withdrawsRecord;
 
   /** The address of this node; null while it is unknown. */
-  @Nullable InetAddress address;
+  volatile @Nullable InetAddress address;
 
   /**
    * Tags of other subsystems that are added if they are missing; see {@link
    * LocalServices#setOtherTags}.
    */
-  Map<String, String> otherTags = Map.of();
+  volatile Map<String, String> otherTags = Map.of();
 
   Announcer(Registrations registrations, Drains drains, AnnouncedTags tags, LongSupplier nanoTime) {
 
@@ -380,7 +379,7 @@ final class Announcer {
               found, own, services, out, /* hasRecord= */ false, hasNewSettings, /* spare= */ 0);
     }
     if (!next.problem().isEmpty() && !next.problem().equals(plan.problem())) {
-      LOG.log(Level.WARNING, next.problem());
+      registrations.effects.log(Level.WARNING, next.problem());
     }
     plan = next;
     // If the tags are unchanged, no product had to be removed.
@@ -406,7 +405,8 @@ final class Announcer {
         new RecordBuilder(registrations, drains, tags, report, states, excluded(states));
     return record.update(
         builder.build(tagPlan, address, record::isStarting),
-        Node.encodedSize(tagPlan.tags().all()) <= Node.MAX_TAG_BYTES);
+        Node.encodedSize(tagPlan.tags().all()) <= Node.MAX_TAG_BYTES,
+        registrations.effects::add);
   }
 
   /** Returns the tags to set now, after saving the entries that they add. */

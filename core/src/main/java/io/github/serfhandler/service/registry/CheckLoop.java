@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * #remaining remaining} time. Thread-safe.
  */
 final class CheckLoop {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** The other fields are used only in its transactions. */
   private final LocalServices services;
@@ -66,7 +65,7 @@ final class CheckLoop {
   void wake(boolean isRequest) {
     hasRequests |= isRequest;
     if (!isRequest || !isBatching) {
-      monitor.run();
+      services.effects.add(monitor);
     }
   }
 
@@ -91,8 +90,8 @@ final class CheckLoop {
     for (Registration one : registrations.checked()) {
       isChanged |= checks.start(one, drained, due);
       if (checks.removalIn(one) == 0) {
-        reportExpiry(one);
-        services.registrar().expire(one);
+        services.registrar().failed(one);
+        services.effects.add(() -> services.update(() -> expire(one)));
       }
     }
     isChanged |= announcer.failOpen.update(services.now());
@@ -109,13 +108,22 @@ final class CheckLoop {
     return due;
   }
 
-  private static void reportExpiry(Registration one) {
+  /** Runs in a transaction of its own, so that the listener learns of the failure first. */
+  private void expire(Registration one) {
+    if (one.equals(registrations.find(one.id())) && registrations.checks.removalIn(one) == 0) {
+      reportExpiry(one);
+      boolean unused = services.registrar().remove(one.id());
+    }
+  }
+
+  private void reportExpiry(Registration one) {
     if (one.service.checks().stream().anyMatch(check -> check.kind() == CheckKind.UNUSABLE)) {
       // Its application may well be running, and nothing else would show that it is missing.
       String summary = one + " was deregistered, because its check is unusable";
-      LOG.log(Level.WARNING, Incident.loss(ProblemCode.CHECK_CANNOT_RUN, summary, summary));
+      services.effects.log(
+          Level.WARNING, Incident.loss(ProblemCode.CHECK_CANNOT_RUN, summary, summary));
     } else {
-      LOG.log(Level.INFO, one + " was unhealthy for too long and was deregistered");
+      services.effects.log(Level.INFO, one + " was unhealthy for too long and was deregistered");
     }
   }
 
@@ -125,7 +133,7 @@ final class CheckLoop {
       requestPasses.end(services.size());
     }
     if (hasRequests && isBatching) {
-      monitor.run();
+      services.effects.add(monitor);
     }
     hasRequests = false;
   }
@@ -140,7 +148,7 @@ final class CheckLoop {
         }
         services.changed();
       } else if (check.instability().isPresent() || check.isFailingUnderLoad(services.now())) {
-        services.changes.fire();
+        services.effects.add(services.changes::fire);
       }
     });
   }
@@ -216,7 +224,7 @@ final class CheckLoop {
   void seePort(Registration service, boolean isOpen) {
     services.update(() -> {
       if (service.checks.seePort(isOpen, services.now())) {
-        monitor.run();
+        services.effects.add(monitor);
       }
     });
   }

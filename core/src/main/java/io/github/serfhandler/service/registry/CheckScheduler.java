@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  * starting and its API is closed, does not count.
  */
 final class CheckScheduler {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** Stagger between the first runs of two checks. */
   private static final long STAGGER_NANOS = Duration.ofMillis(100).toNanos();
@@ -402,7 +401,7 @@ final class CheckScheduler {
     boolean fails = check.spec.options().warningFails() && found.status() == HealthStatus.WARNING;
     CheckResult result =
         fails ? new CheckResult(HealthStatus.CRITICAL, found.output(), found.problem()) : found;
-    check.log.warnOnce(service.resolved(), check.spec, result, LOG);
+    check.log.warnOnce(service.resolved(), check.spec, result, services.effects::log);
     HealthStatus before = service.checks.worst();
     if (!service.checks.record(check, result, clock.instant(), nanoTime.getAsLong())) {
       return false;
@@ -410,13 +409,13 @@ final class CheckScheduler {
     String name = service + ", check " + check.spec.id();
     HealthStatus now = service.checks.worst();
     if (check.log.isNewProblem(result.problem())) {
-      LOG.log(
+      services.effects.log(
           Level.WARNING,
           "%s, cannot run and is treated as %s: %s"
               .formatted(name, check.status().word(), result.problem()));
     } else if (before != now) {
       String output = result.output().isEmpty() ? "" : ", " + result.output();
-      LOG.log(Level.INFO, name + ": " + now.word() + output);
+      services.effects.log(Level.INFO, name + ": " + now.word() + output);
     }
     return true;
   }

@@ -78,18 +78,22 @@ final class Drains {
   }
 
   /**
-   * Loads the drains that a previous process saved in a directory, and saves future changes there.
+   * Reads the drains that a previous process saved in a directory; see {@link
+   * Registrations#prepareOpen}.
    *
    * <p>If this process used another directory before, its state moves to the new one. The content
    * found there is discarded as stale, except for drains by commands that already used the new
    * settings.
    */
-  void open(FileStore store, Path confDir) {
-    boolean isFirst = file == null;
+  Runnable prepareOpen(FileStore store, Path confDir) {
     Instant now = clock.instant();
     DrainFile next = new DrainFile(store, confDir);
     DrainedServices found = next.changed().orElse(DrainedServices.NONE);
-    if (isFirst) {
+    return () -> open(next, found, now);
+  }
+
+  private void open(DrainFile next, DrainedServices found, Instant now) {
+    if (file == null) {
       drained = found;
     } else {
       for (Map.Entry<String, Drain> one : found.drains().entrySet()) {

@@ -45,7 +45,6 @@ import org.jspecify.annotations.Nullable;
  * setting {@code fail_open} has no effect here, because each consumer applies its own.
  */
 final class FailOpenPolicy {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** The time that a state change needs to propagate through a service record. */
   private static final long RECORD_NANOS = Duration.ofSeconds(1).toNanos();
@@ -149,7 +148,7 @@ final class FailOpenPolicy {
               : since + grace;
       if (end - now <= 0) {
         isChanged |= failedAlone.add(one.id());
-        LOG.log(
+        registrations.effects.log(
             Level.DEBUG,
             one + " fails while another instance is healthy; it is excluded from fail-open");
       } else if (deadline == null || end - deadline < 0) {

@@ -1,6 +1,5 @@
 package io.github.serfhandler.service.registry;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -27,12 +26,14 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -59,9 +60,10 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Only this class takes the lock for those objects. Other classes read immutable views, or pass
- * a transaction to {@link #update} or {@link #compute}. This class also passes the settings and the
- * Serf tags to the objects, and notifies listeners of each change. External requests go to its
- * {@link #registrar} and its {@link #drainer}.
+ * a transaction to {@link #update} or {@link #compute}. Each change is a transaction, which
+ * collects its {@link Effects} and runs them without the lock. This class also passes the settings
+ * and the Serf tags to the objects, and notifies listeners of each change. External requests go to
+ * its {@link #registrar} and its {@link #drainer}.
  */
 public final class LocalServices {
   /** The drain entry that matches all services of the node. */
@@ -106,24 +108,17 @@ public final class LocalServices {
   final RegistryWriter writer;
   private final RegistryCommit commit;
 
-  @GuardedBy("this")
+  /** The configuration directory in which state is saved; null before {@link #open}. */
+  private volatile @Nullable Path directory;
+
+  // The lock guards the following objects, and the fields that are not volatile.
+  final Effects effects = new Effects();
   private final Registrations registrations;
-
-  @GuardedBy("this")
   private final Drains drains;
-
-  @GuardedBy("this")
   private final AnnouncedTags tags;
-
-  @GuardedBy("this")
   private final Announcer announcer;
 
-  /** The configuration directory in which state is saved; null before {@link #open}. */
-  @GuardedBy("this")
-  private @Nullable Path directory;
-
   /** The states saved by the previous process, kept until the tags are first read. */
-  @GuardedBy("this")
   private SavedStates last = SavedStates.NONE;
 
   /**
@@ -135,22 +130,19 @@ public final class LocalServices {
   public record Records(LocalRecord own, NodeRecords copies, BooleanSupplier hasLegacyNodes) {}
 
   /** The tags in the last snapshot; null before the first. */
-  @GuardedBy("this")
   private @Nullable ServiceTags seen;
 
   /** Null if services are announced only through the tags. */
   private volatile @Nullable Records records;
 
   /** Whether {@link #publish(Runnable)} holds back the notification of the monitor. */
-  @GuardedBy("this")
   private boolean isPublishing;
 
-  @GuardedBy("this")
   private boolean hasHeldChange;
 
   private volatile String self = "";
 
-  private volatile Runnable recorder = () -> {};
+  private Runnable recorder = () -> {};
 
   /** Creates an empty registry, which saves nothing until {@link #open} is called. */
   public LocalServices(Scheduler scheduler) {
@@ -158,7 +150,7 @@ public final class LocalServices {
     this.writer = new RegistryWriter(scheduler, this);
     this.checkRequests = new CheckRequests(scheduler::nanoTime);
     this.registrations =
-        new Registrations(scheduler.clock(), scheduler::nanoTime, writer, this::requestCommit);
+        new Registrations(scheduler.clock(), scheduler::nanoTime, this, this::requestCommit);
     this.drains = new Drains(registrations, scheduler.clock(), this, this::requestCommit);
     this.commit = new RegistryCommit(this, registrations, drains);
     this.tags = new AnnouncedTags(registrations, this::withUntagged, this, writer);
@@ -200,37 +192,71 @@ public final class LocalServices {
     writer.flush();
   }
 
-  private synchronized void load(FileStore store, Path confDir) {
-    Path old = directory;
-    if (confDir.equals(old)) {
+  private void load(FileStore store, Path confDir) {
+    if (confDir.equals(directory)) {
       return;
     }
-    directory = confDir;
-    if (old == null) {
-      last = SavedStates.read(store, confDir);
-      registrations.checks.setSavedTimes(last.times());
-    }
-    registrations.open(store, confDir);
-    drains.open(store, confDir);
+    SavedStates found = directory == null ? SavedStates.read(store, confDir) : null;
+    List<Runnable> parts =
+        List.of(
+            registrations.prepareOpen(store, confDir),
+            drains.prepareOpen(store, confDir),
+            tags.prepareOpen(store, confDir));
     commit.open(store, confDir);
-    tags.open(store, confDir);
-    tags.assumeProducts();
-    if (old == null && last.isOfEarlierBoot()) {
-      registrar.deregisterContainers(); // Otherwise they would stay for as long as Docker is down.
-    }
+    update(() -> {
+      directory = confDir;
+      if (found != null) {
+        last = found;
+        registrations.checks.setSavedTimes(found.times());
+      }
+      parts.forEach(Runnable::run);
+      tags.assumeProducts();
+      if (found != null && found.isOfEarlierBoot()) {
+        // Otherwise they would stay for as long as Docker is down.
+        registrar.deregisterContainers();
+      }
+    });
   }
 
-  /** Runs a transaction: no other thread sees or changes the state meanwhile. It must not block. */
-  synchronized void update(Runnable transaction) {
-    transaction.run();
+  /**
+   * Runs a transaction: no other thread sees or changes the state meanwhile. It must not block. A
+   * nested transaction is part of the outer one.
+   */
+  void update(Runnable transaction) {
+    boolean unused =
+        compute(() -> {
+          transaction.run();
+          return true;
+        });
   }
 
   /** Like {@link #update}, for a transaction with a result. */
-  synchronized <T> T compute(Supplier<T> transaction) {
-    return transaction.get();
+  <T> T compute(Supplier<T> transaction) {
+    if (Thread.holdsLock(this)) {
+      return transaction.get();
+    }
+    Queue<Runnable> collected = new ArrayDeque<>();
+    try {
+      synchronized (this) {
+        effects.pending = collected;
+        try {
+          return transaction.get();
+        } finally {
+          effects.pending = null;
+        }
+      }
+    } finally {
+      Effects.run(collected);
+    }
   }
 
-  synchronized HealthView health() {
+  /** Runs an action after this thread's transaction, or at once if there is none. */
+  public void afterTransaction(Runnable action) {
+    update(() -> effects.add(action));
+  }
+
+  /** Call it in a transaction. */
+  HealthView health() {
     return HealthView.of(announcer.report(), announcer.failOpen);
   }
 
@@ -268,20 +294,17 @@ public final class LocalServices {
    */
   public void refresh() {
     writer.failedWrites.track();
-    Path confDir;
-    AnnouncedTags announced;
-    synchronized (this) {
+    update(() -> {
       registrations.reports.retry();
       registrations.repair();
-      announced = tags;
-      confDir = directory;
-    }
+    });
+    Path confDir = directory;
     if (confDir != null) {
       Path folder = confDir.resolve(StateFile.FOLDER);
       FileEvents.track(folder);
       FILES.forEach(name -> FileEvents.track(folder.resolve(name)));
     }
-    writer.flush(commit, announced);
+    writer.flush(commit, tags);
   }
 
   /** Saves all changes so far, and waits for the disk. Failures are logged, and retried later. */
@@ -314,22 +337,20 @@ public final class LocalServices {
    */
   void startMonitoring(Runnable task, Runnable recordTask) {
     writer.background.exclusively(() -> {
-      synchronized (this) {
-        commit.recover();
-        onChange(task, recordTask);
-        useJournal(true);
-      }
+      commit.recover();
+      onChange(task, recordTask);
+      useJournal(true);
     });
     DiskAccess.forbidUnder(this);
   }
 
   /** See {@link RegistrationStore#useJournal}. */
-  synchronized void useJournal(boolean isAllowed) {
-    registrations.useJournal(isAllowed);
+  void useJournal(boolean isAllowed) {
+    update(() -> registrations.useJournal(isAllowed));
   }
 
   /** Returns whether the registry has loaded a directory. */
-  public synchronized boolean isOpen() {
+  public boolean isOpen() {
     return directory != null;
   }
 
@@ -346,10 +367,8 @@ public final class LocalServices {
   /** Ends {@link #startMonitoring}, and merges the journal, which an older release cannot read. */
   void stopMonitoring() {
     DiskAccess.allowUnder(this);
-    synchronized (this) {
-      onChange(() -> {}, () -> {});
-      useJournal(false);
-    }
+    onChange(() -> {}, () -> {});
+    useJournal(false);
     writer.flush();
   }
 
@@ -383,7 +402,7 @@ public final class LocalServices {
   }
 
   /** Sets the name and the advertised address of this node. */
-  synchronized void setNode(String name, @Nullable InetAddress address) {
+  void setNode(String name, @Nullable InetAddress address) {
     self = name;
     announcer.address = address;
   }
@@ -392,7 +411,7 @@ public final class LocalServices {
    * Sets tags that are added along with those of the services, so that a booting node updates its
    * tags only once. This has no effect while the registry {@linkplain #isIdle is idle}.
    */
-  public synchronized void setOtherTags(Map<String, String> others) {
+  public void setOtherTags(Map<String, String> others) {
     announcer.otherTags = others;
   }
 
@@ -441,15 +460,17 @@ public final class LocalServices {
    * @param task runs after a change or, on a large node, after a batch of changes
    * @param recordTask runs after each change, so that the monitor calls {@link #record}
    */
-  synchronized void onChange(Runnable task, Runnable recordTask) {
-    registrations.checks.startMonitoring();
-    registrations.reports.start();
-    checkLoop.onWake(task);
-    recorder = recordTask;
+  void onChange(Runnable task, Runnable recordTask) {
+    update(() -> {
+      registrations.checks.startMonitoring();
+      registrations.reports.start();
+      checkLoop.onWake(task);
+      recorder = recordTask;
+    });
   }
 
-  /** Notifies the monitor of a change. */
-  synchronized void changed() {
+  /** Notifies the monitor of a change. Call it in a transaction. */
+  void changed() {
     changed(/* isRequest= */ false);
   }
 
@@ -457,25 +478,23 @@ public final class LocalServices {
    * Like {@link #changed()}, for a registration, deregistration or report. On a large node, the
    * monitor handles a series of these in batches.
    */
-  synchronized void changedByRequest() {
+  void changedByRequest() {
     changed(/* isRequest= */ true);
   }
 
-  @GuardedBy("this")
   private void changed(boolean isRequest) {
     announcer.changed();
     if (isPublishing && isRequest) {
       hasHeldChange = true;
     } else {
-      recorder.run();
+      effects.add(recorder);
       wake(isRequest);
     }
   }
 
-  @GuardedBy("this")
   private void wake(boolean isRequest) {
     checkLoop.wake(isRequest);
-    changes.fire();
+    effects.add(changes::fire);
   }
 
   /**
@@ -515,32 +534,36 @@ public final class LocalServices {
    * that has moved to another port is withdrawn from the old port, even if someone else announced
    * it there.
    */
-  public synchronized void configure(List<LocalService> configured) {
-    Set<Registration> before = new HashSet<>(registrations.checked());
-    Map<String, String> addresses = new HashMap<>(last.addresses());
-    addresses.putAll(DefinitionResolver.addresses(this));
-    List<LocalService> resolved =
-        configured.stream().map(one -> DefinitionResolver.restore(one, addresses)).toList();
-    registrations.configure(resolved).forEach(tags::withdraw);
-    tags.assumeProducts();
-    announcer.newSettings(isAttached());
-    for (Registration one : registrations.checked()) {
-      if (!before.contains(one)) {
-        announcer.adopt(one);
-        registrations.reports.save(one);
+  public void configure(List<LocalService> configured) {
+    update(() -> {
+      Set<Registration> before = new HashSet<>(registrations.checked());
+      Map<String, String> addresses = new HashMap<>(last.addresses());
+      addresses.putAll(DefinitionResolver.addresses(this));
+      List<LocalService> resolved =
+          configured.stream().map(one -> DefinitionResolver.restore(one, addresses)).toList();
+      registrations.configure(resolved).forEach(tags::withdraw);
+      tags.assumeProducts();
+      announcer.newSettings(isAttached());
+      for (Registration one : registrations.checked()) {
+        if (!before.contains(one)) {
+          announcer.adopt(one);
+          registrations.reports.save(one);
+        }
       }
-    }
-    drains.moveConfigured(tags.own().services());
-    changed();
+      drains.moveConfigured(tags.own().services());
+      changed();
+    });
   }
 
   /**
    * Sets whether this node signs its configuration updates. If it does, tags and metadata that any
    * local user could have registered are not sent to other nodes.
    */
-  public synchronized void signs(boolean hasKey) {
-    registrations.setSigning(hasKey);
-    changed();
+  public void signs(boolean hasKey) {
+    update(() -> {
+      registrations.setSigning(hasKey);
+      changed();
+    });
   }
 
   /** Returns all registrations, including those of node checks. */
@@ -552,12 +575,13 @@ public final class LocalServices {
    * Records the node's current tags, using the last known products if the tags have lost them. On
    * the first call, the tags provide the initial state of checks that have no result.
    */
-  public synchronized void adopt(ServiceTags present) {
-    seen = present;
-    read(present);
+  public void adopt(ServiceTags present) {
+    update(() -> {
+      seen = present;
+      read(present);
+    });
   }
 
-  @GuardedBy("this")
   private void read(ServiceTags present) {
     boolean isFirst = !tags.isKnown();
     // Without a monitor, the file may belong to another process.
@@ -580,8 +604,8 @@ public final class LocalServices {
   }
 
   /** See {@link Announcer#record}. */
-  synchronized long record() {
-    return announcer.record(ownRecord());
+  long record() {
+    return compute(() -> announcer.record(ownRecord()));
   }
 
   /**
@@ -589,7 +613,11 @@ public final class LocalServices {
    * leaves before the monitor starts its work, and a client finds its change as soon as it has the
    * response. On a large node, a series of changes is still handled in batches.
    */
-  public synchronized void publish(Runnable request) {
+  public void publish(Runnable request) {
+    update(() -> applyAndRecord(request));
+  }
+
+  private void applyAndRecord(Runnable request) {
     boolean isRecorded = false;
     isPublishing = true;
     try {
@@ -606,7 +634,7 @@ public final class LocalServices {
       if (hasHeldChange) {
         hasHeldChange = false;
         if (!isRecorded) {
-          recorder.run();
+          effects.add(recorder);
         }
         wake(/* isRequest= */ true);
       }
@@ -614,17 +642,19 @@ public final class LocalServices {
   }
 
   /** Returns whether the service record has changed since the last call. */
-  synchronized boolean hasRecordChanged() {
-    return announcer.hasRecordChanged(ownRecord());
+  boolean hasRecordChanged() {
+    return compute(() -> announcer.hasRecordChanged(ownRecord()));
   }
 
   /**
    * Computes the tags that the node should have, and updates the service record with all services.
    */
-  synchronized TagPlan plan(ServiceTags present) {
-    tags.see(present);
-    changes.fire();
-    return announcer.plan(present, ownRecord(), hasLegacyNodes());
+  TagPlan plan(ServiceTags present) {
+    return compute(() -> {
+      tags.see(present);
+      effects.add(changes::fire);
+      return announcer.plan(present, ownRecord(), hasLegacyNodes());
+    });
   }
 
   /** Returns the nanoseconds until the result of {@link #plan} may change through time alone. */
@@ -638,14 +668,11 @@ public final class LocalServices {
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public LocalTags.Change announce(SerfClient client) throws IOException, InterruptedException {
-    Path confDir;
-    synchronized (this) {
-      confDir = directory;
-    }
     LocalTags.Change change = null;
     try {
       change =
-          LocalTags.change(client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
+          LocalTags.change(
+              client, directory, this::next, warning -> LOG.log(Level.WARNING, warning));
       return change;
     } finally {
       finishAnnouncing(/* isConfirmed= */ change != null);
@@ -665,9 +692,7 @@ public final class LocalServices {
 
   /** Notes whether the Serf agent has confirmed the tags that {@link #next} returned. */
   void finishAnnouncing(boolean isConfirmed) {
-    synchronized (this) {
-      tags.finish(isConfirmed);
-    }
+    update(() -> tags.finish(isConfirmed));
     changes.fire();
     if (!writer.background.isStarted()) {
       writer.flush();
@@ -681,11 +706,11 @@ public final class LocalServices {
    */
   ServiceTags next(ServiceTags present) {
     LocalRecord own = ownRecord();
-    ServiceTags next;
-    synchronized (this) {
-      read(present);
-      next = announcer.next(present, own, hasLegacyNodes());
-    }
+    ServiceTags next =
+        compute(() -> {
+          read(present);
+          return announcer.next(present, own, hasLegacyNodes());
+        });
     try {
       // A command that sees the new tags must find the record that they name.
       if (writer.background.awaitBriefly() && own != null) {
@@ -694,9 +719,8 @@ public final class LocalServices {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The request to the Serf agent then fails.
     }
-    synchronized (this) {
-      return tags.withholdUnsaved() ? announcer.next(present, own, hasLegacyNodes()) : next;
-    }
+    return compute(
+        () -> tags.withholdUnsaved() ? announcer.next(present, own, hasLegacyNodes()) : next);
   }
 
   /**

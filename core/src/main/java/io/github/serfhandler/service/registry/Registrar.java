@@ -33,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * LocalServices#saving}. A change that cannot be saved stays in effect, and is saved later.
  */
 public final class Registrar {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** The other fields are used only in its transactions. */
   private final LocalServices services;
@@ -100,7 +99,7 @@ public final class Registrar {
     }
     registrations.checks.applyInitialStatus(added, isInRequest);
     if (tags.isShadowed(added) && !service.checks().isEmpty()) {
-      LOG.log(
+      services.effects.log(
           Level.WARNING,
           "the checks of %s are ignored: it was registered without a token, and the Serf agent's configuration already announces it; remove it from the tag svc there, add it to services in the settings, or set api.token"
               .formatted(added));
@@ -184,16 +183,16 @@ public final class Registrar {
 
   /**
    * Sets the listener for the services, such as {@code shop/web}, that lose an instance through a
-   * crash or an expiry. It runs before the removal, and must not block or call the registry.
+   * crash or an expiry. It runs before the removal, and must not block.
    */
   public void onFailure(Consumer<String> listener) {
     failures = listener;
   }
 
-  /** Removes a service that has been unhealthy for too long. Call it in a transaction. */
-  void expire(Registration one) {
-    failures.accept(one.name());
-    boolean unused = remove(one.id());
+  /** Tells the listener of {@link #onFailure} about a service. Call it in a transaction. */
+  void failed(Registration one) {
+    String name = one.name();
+    services.effects.add(() -> failures.accept(name));
   }
 
   /** Notes that the container of a service has crashed, which fails a {@link HealthGate}. */
@@ -201,7 +200,7 @@ public final class Registrar {
     services.update(() -> {
       Registration found = registrations.find(id);
       if (found != null && drains.of(found).isEmpty()) {
-        failures.accept(found.name());
+        failed(found);
         registrations.crashes = registrations.crashes.with(found.name(), reason, services.now());
       }
     });
@@ -259,8 +258,8 @@ public final class Registrar {
     boolean unused = remove(id);
   }
 
-  private static void logEviction(@Nullable Registration old, LocalService added, String reason) {
-    LOG.log(
+  private void logEviction(@Nullable Registration old, LocalService added, String reason) {
+    services.effects.log(
         Level.WARNING,
         Incident.loss(
             ProblemCode.SERVICE_EVICTED,
@@ -285,7 +284,7 @@ public final class Registrar {
     for (Registration one : registrations.all()) {
       String product = one.service.product();
       if (one.entry.isUnverified() && !product.isEmpty() && !products.contains(product)) {
-        LOG.log(
+        services.effects.log(
             Level.WARNING,
             Incident.loss(
                 ProblemCode.SERVICE_NOT_ALLOWED,
@@ -346,7 +345,7 @@ public final class Registrar {
         return;
       }
       Registration moved = registrations.move(old, service);
-      LOG.log(
+      services.effects.log(
           Level.INFO,
           old.isUnresolved()
               ? "resolved the host name of %s".formatted(moved)

@@ -29,6 +29,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,8 @@ final class Registrations {
 
   private final RegistrationIndex services = new RegistrationIndex();
 
+  final Effects effects;
+
   /** The states of the checks. */
   final CheckScheduler checks;
 
@@ -94,27 +97,37 @@ final class Registrations {
 
   private final Runnable requestWrite;
 
-  Registrations(Clock clock, LongSupplier nanoTime, RegistryWriter writer, Runnable requestWrite) {
+  Registrations(Clock clock, LongSupplier nanoTime, LocalServices registry, Runnable requestWrite) {
+    this.effects = registry.effects;
     this.requestWrite = requestWrite;
     this.checks = new CheckScheduler(this, clock, nanoTime);
-    this.reports = new SavedReports(this, clock, nanoTime, writer);
+    this.reports = new SavedReports(this, clock, nanoTime, registry);
   }
 
   /**
-   * Loads the registrations that a previous process saved in a directory, and saves future changes
-   * there.
+   * Reads the registrations that a previous process saved in a directory. Call it without the lock,
+   * and not during a write.
+   *
+   * @return the transaction that applies them, and saves future changes in that directory
    */
-  void open(FileStore store, Path confDir) {
-    RegistrationStore old = saved;
+  Runnable prepareOpen(FileStore store, Path confDir) {
+    boolean isFirst = saved == null;
     RegistrationStore next = new RegistrationStore(services, store, confDir);
-    saved = next;
-    if (old == null) {
-      next.read().forEach(this::restore);
-    } else {
-      // This process has switched directories, so its state is newer than the files.
-      save(RegistrationStore::saveAll);
-    }
-    reports.open(store, confDir);
+    List<Entry> found =
+        isFirst ? next.read().stream().flatMap(Registrations::parse).toList() : List.of();
+    return () -> {
+      saved = next;
+      for (Entry entry : found) {
+        if (services.find(entry.service().id()) == null) {
+          services.put(create(entry, null, /* isRestored= */ true));
+        }
+      }
+      if (!isFirst) {
+        // This process has switched directories, so its state is newer than the files.
+        save(RegistrationStore::saveAll);
+      }
+      reports.open(store, confDir);
+    };
   }
 
   /** See {@link RegistryWriter.Part#prepareWrite}. */
@@ -196,7 +209,7 @@ final class Registrations {
             .filter(endpoint -> !endpoint.startsWith(names.get(0) + "/"))
             .toList();
     if (isNew && !elsewhere.isEmpty()) {
-      LOG.log(
+      effects.log(
           Level.WARNING,
           "%s is now the first product of this node: existing registrations (%s) keep their product, but new services without a product belong to %s; specify the product of each service, or list the previous product first"
               .formatted(names.get(0), String.join(", ", elsewhere), names.get(0)));
@@ -531,7 +544,7 @@ final class Registrations {
       }
     }
     if (replaced.isEmpty() && services.size() == NEARLY_FULL && !service.isNode()) {
-      LOG.log(
+      effects.log(
           Level.WARNING,
           "this node has %d services, and the limit is %d; deregister those that no longer run, or make applications register with DeregisterCriticalServiceAfter"
               .formatted(NEARLY_FULL, MAX_SERVICES));
@@ -690,13 +703,10 @@ final class Registrations {
     return removed;
   }
 
-  /** Restores a saved registration. An invalid one is skipped without affecting the others. */
-  private void restore(JsonValue saved) {
+  /** Parses a saved registration. An invalid one is skipped without affecting the others. */
+  private static Stream<Entry> parse(JsonValue saved) {
     try {
-      Entry entry = RegistrationFile.read(saved.asObject());
-      if (services.find(entry.service().id()) == null) {
-        services.put(create(entry, null, /* isRestored= */ true));
-      }
+      return Stream.of(RegistrationFile.read(saved.asObject()));
     } catch (IllegalArgumentException | JsonException e) {
       LOG.log(
           Level.WARNING,
@@ -704,6 +714,7 @@ final class Registrations {
               ProblemCode.REGISTRATION_LOST,
               "a saved registration could not be restored",
               "ignoring a saved registration: " + e.getMessage()));
+      return Stream.empty();
     }
   }
 }

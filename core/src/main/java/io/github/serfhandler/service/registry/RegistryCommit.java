@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves the registrations and the drains together, although they have separate files. Used under
- * the lock of {@link LocalServices}, except for the action that {@link #prepareWrite} returns.
+ * Saves the registrations and the drains together, although they have separate files. Only {@link
+ * #prepareWrite} runs under the lock of {@link LocalServices}.
  *
  * <p>A request for either is acknowledged only when both are saved, because it may depend on an
  * earlier change that is not. A change that cannot be saved stays in effect, and the next write
@@ -62,7 +62,9 @@ final class RegistryCommit implements RegistryWriter.Part {
     isRecovered = true;
     provisional.addAll(file.read(List.<String>of(), json -> Json.texts(json)));
     if (!provisional.isEmpty()) {
-      drains.change(now -> now.without(one -> provisional.contains(one) && !isRegistered(one)));
+      registry.update(() ->
+          drains.change(
+              now -> now.without(one -> provisional.contains(one) && !isRegistered(one))));
     }
   }
 

@@ -70,7 +70,13 @@ final class RegistryWriter {
     if (touched != null) {
       touched.add(part);
     }
-    if (changed.add(part) && touched == null && background.isStarted()) {
+    if (changed.add(part) && touched == null) {
+      registry.effects.add(this::requestIfStarted);
+    }
+  }
+
+  private void requestIfStarted() {
+    if (background.isStarted()) {
       background.request();
     }
   }
@@ -99,8 +105,8 @@ final class RegistryWriter {
       change.run();
     } finally {
       touched = null;
-      if (!waiter.parts.isEmpty() && background.isStarted()) {
-        background.request();
+      if (!waiter.parts.isEmpty()) {
+        registry.effects.add(this::requestIfStarted);
       }
     }
     if (!waiter.parts.isEmpty()) {
@@ -109,7 +115,7 @@ final class RegistryWriter {
     }
   }
 
-  /** Saves these parts and all changed ones on the calling thread. Failures are only logged. */
+  /** Saves these parts and all changed ones, and waits for that. Failures are only logged. */
   void flush(Part... parts) {
     background.exclusively(() -> {
       registry.update(() -> changed.addAll(List.of(parts)));

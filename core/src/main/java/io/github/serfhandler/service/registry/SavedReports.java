@@ -105,7 +105,7 @@ final class SavedReports implements RegistryWriter.Part {
   /** The IDs of the services whose files are being written. */
   private volatile Set<String> writing = Set.of();
 
-  private final RegistryWriter writer;
+  private final LocalServices registry;
 
   /** The IDs of the services whose files an earlier process may have left. */
   private final Set<String> inherited = new HashSet<>();
@@ -117,8 +117,8 @@ final class SavedReports implements RegistryWriter.Part {
   private boolean isStarted;
 
   SavedReports(
-      Registrations registrations, Clock clock, LongSupplier nanoTime, RegistryWriter writer) {
-    this.writer = writer;
+      Registrations registrations, Clock clock, LongSupplier nanoTime, LocalServices registry) {
+    this.registry = registry;
     this.registrations = registrations;
     this.clock = clock;
     this.nanoTime = nanoTime;
@@ -135,7 +135,10 @@ final class SavedReports implements RegistryWriter.Part {
     }
   }
 
-  /** Restores the states of an earlier process and starts saving. Later calls do nothing. */
+  /**
+   * Starts saving, and restores the states of an earlier process directly after the transaction.
+   * Later calls do nothing.
+   */
   void start() {
     FileStore files = store;
     if (!isStarted && files != null) {
@@ -144,9 +147,10 @@ final class SavedReports implements RegistryWriter.Part {
       for (Registration one : registrations.checked()) {
         inherited.add(one.id());
         if (!reports(one).isEmpty()) {
-          boolean unused =
-              new StateFile(files, confDir, DIRECTORY + "/" + name(one.id()), LOG)
-                  .read(false, json -> restore(one, json));
+          StateFile file = new StateFile(files, confDir, DIRECTORY + "/" + name(one.id()), LOG);
+          registry.effects.add(() -> {
+            boolean unused = file.read(false, json -> registry.compute(() -> restore(one, json)));
+          });
         }
       }
     }
@@ -200,7 +204,7 @@ final class SavedReports implements RegistryWriter.Part {
     }
     saved.put(id, new Saved(reports, now));
     pending.put(id, new Write(reports, isSame, clock.instant()));
-    writer.changed(this);
+    registry.writer.changed(this);
   }
 
   /** Schedules the failed writes again. */
@@ -262,7 +266,7 @@ final class SavedReports implements RegistryWriter.Part {
     boolean isInherited = inherited.remove(id);
     if (saved.remove(id) != null || isInherited) {
       pending.put(id, new Write(List.of(), /* isSame= */ false, clock.instant()));
-      writer.changed(this);
+      registry.writer.changed(this);
     }
   }
 
@@ -277,6 +281,10 @@ final class SavedReports implements RegistryWriter.Part {
   private void deleteUnknown() {
     Set<Path> known =
         registrations.checked().stream().map(one -> path(one.id())).collect(Collectors.toSet());
+    registry.effects.add(() -> deleteAllExcept(known));
+  }
+
+  private void deleteAllExcept(Set<Path> known) {
     if (!Files.isDirectory(directory(), LinkOption.NOFOLLOW_LINKS)) {
       return;
     }

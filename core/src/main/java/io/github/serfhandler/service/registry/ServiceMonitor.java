@@ -147,6 +147,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** Whether the tags are as planned, or a service record makes up for the difference. */
   private volatile boolean isPlanned;
 
+  private volatile boolean isClosed;
+
   private final long begin;
 
   /** What the last snapshot contributed to the tag plan. Confined to the thread that polls. */
@@ -284,6 +286,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    * call, normally 0.
    */
   private long check() {
+    if (isClosed) {
+      return WorkerThread.NEVER; // A late effect of a transaction has started this thread.
+    }
     for (CheckTracker check : services.checkLoop().start()) {
       PortWatch watch = ports;
       if (watch != null && !watcher.isStarted() && check.spec.probe() != null) {
@@ -581,6 +586,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   @Override
   public void close() {
+    isClosed = true;
     services.checkRequests().onRequest(() -> {});
     services.stopMonitoring();
     resolver.close(); // Its lookups cannot be interrupted, so they are not awaited.

@@ -2,7 +2,6 @@ package io.github.serfhandler.service.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.json.JsonArray;
@@ -21,16 +20,20 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * This node's service record, the secret that authenticates its next change (see {@link
- * NodeRecord}), and its readers: the nodes that receive its changes. Thread-safe.
+ * NodeRecord}), and its readers: the nodes that receive its changes. Thread-safe, except that only
+ * one thread at a time may call {@link #update}.
  *
- * <p>The registry is its only writer, and the outputs are its listeners.
+ * <p>The registry is its only writer, and the outputs are its listeners. They read the current
+ * version, which is immutable.
  */
 public final class LocalRecord {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
@@ -49,46 +52,50 @@ public final class LocalRecord {
 
   private static final int MIN_READERS = 1000;
 
+  private final NodeRecords copies;
   private final RandomGenerator random;
   private final boolean isFromEarlierRelease;
-  private final List<Consumer<SortedMap<String, RecordedService>>> listeners =
-      new CopyOnWriteArrayList<>();
+  private final List<Consumer<LocalRecord>> listeners = new CopyOnWriteArrayList<>();
 
   private volatile @Nullable BackgroundWriter writer;
 
   private volatile boolean isRestored;
 
-  /** The name of this node; empty while it cannot have a record. */
   private volatile String self = "";
+  private volatile boolean isEnabled;
+
+  /** The services of the last update, even if this node has no record. */
+  private volatile SortedMap<String, RecordedService> latest = new TreeMap<>();
 
   /** The current version; null while this node has no service record. */
-  @GuardedBy("this")
-  private @Nullable State present;
+  private volatile @Nullable State present;
 
-  /** The version that the readers have unless a message was lost; null for none. */
-  @GuardedBy("this")
-  private @Nullable State sent;
+  /**
+   * The version that the readers have unless a message was lost; null for none. Written under the
+   * lock.
+   */
+  private volatile @Nullable State sent;
 
-  @GuardedBy("this")
-  private final Set<String> readers = new TreeSet<>();
+  private final Set<String> readers = new ConcurrentSkipListSet<>();
+
+  private volatile RecordLimits.Omitted omitted = RecordLimits.Omitted.NOTHING;
+
+  // The following fields are confined to the updates.
 
   /** The bytes that the services need with all their tags and metadata. */
-  private volatile int neededBytes;
+  private int neededBytes;
 
   /** Whether reasons were left out to keep the record within its size limit. */
-  @GuardedBy("this")
   private boolean lacksReasons;
-
-  /** The number of services beyond the limit. */
-  @GuardedBy("this")
-  private int surplusServices;
 
   /**
    * Restores the state that a previous process saved with {@link #text}.
    *
+   * @param copies receives each version
    * @param random the source of secrets
    */
-  LocalRecord(JsonObject saved, RandomGenerator random) {
+  LocalRecord(JsonObject saved, NodeRecords copies, RandomGenerator random) {
+    this.copies = copies;
     this.random = random;
     this.isFromEarlierRelease =
         saved.member("record").isPresent() && saved.member("format").isEmpty();
@@ -105,9 +112,9 @@ public final class LocalRecord {
 
   /**
    * Replaces a restored record with one that has no services. After a reboot, they have all been
-   * restarted, and containers have other ports.
+   * restarted, and containers have other ports. Call it before the first update.
    */
-  synchronized void forgetServices() {
+  void forgetServices() {
     State last = present;
     if (last != null) {
       String secret = secret(random);
@@ -132,9 +139,16 @@ public final class LocalRecord {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** Adds a listener that receives the services of each update. It must not block. */
-  public void addListener(Consumer<SortedMap<String, RecordedService>> listener) {
+  /**
+   * Adds a listener that runs after each update, possibly on several threads. It must not block.
+   */
+  public void addListener(Consumer<LocalRecord> listener) {
     listeners.add(listener);
+  }
+
+  /** Returns the services of the last update, which the caller must not change. */
+  public SortedMap<String, RecordedService> services() {
+    return latest;
   }
 
   /** Sets the writer that {@link #flush} waits for. */
@@ -148,14 +162,15 @@ public final class LocalRecord {
     boolean unused = current != null && current.awaitBriefly();
   }
 
-  /** Sets the name of this node, or an empty name while a record could not reach other nodes. */
-  void setNode(String name) {
+  /** Sets the name of this node, and whether a record could reach other nodes. */
+  void setNode(String name, boolean canSend) {
     self = name;
+    isEnabled = canSend && !name.isEmpty();
   }
 
   /** Returns whether this node can have a record. */
   public boolean isEnabled() {
-    return !self.isEmpty();
+    return isEnabled;
   }
 
   /** Returns whether the saved record was written by an earlier release. */
@@ -169,40 +184,44 @@ public final class LocalRecord {
   }
 
   /**
-   * Updates the record and notifies the listeners. Does not block.
+   * Updates the record and its copy. Does not block.
    *
    * @param services the services, keyed as in the tag {@code svc}
    * @param hasRoomForTag whether the Serf tags can name a record
+   * @param effects logs and notifies the listeners, once the caller holds no lock
    * @return the value for the tag {@code record}; empty if there is no record, so that the tags
    *     apply
    */
-  public String update(SortedMap<String, RecordedService> services, boolean hasRoomForTag) {
-    String node = self;
-    String hash = "";
-    if (node.isEmpty() || !hasRoomForTag) {
-      end();
+  public String update(
+      SortedMap<String, RecordedService> services, boolean hasRoomForTag, Executor effects) {
+    boolean wasTooLong = isTooLong();
+    Optional<NodeRecord> record = Optional.empty();
+    if (isEnabled && hasRoomForTag) {
+      record = update(self, services);
     } else {
-      boolean wasTooLong = isTooLong();
-      hash = update(node, services).map(NodeRecord::hash).orElse("");
-      if (isTooLong() && !wasTooLong) {
-        LOG.log(
-            Level.WARNING,
-            "the services of this node need %d bytes with their tags and metadata, but the limit is %d, so the longest tags and metadata are not sent to other nodes; shorten them"
-                .formatted(neededBytes, NodeRecord.MAX_SIZE));
-      }
+      end();
     }
+    if (isTooLong() && !wasTooLong) {
+      String text =
+          "the services of this node need %d bytes with their tags and metadata, but the limit is %d, so the longest tags and metadata are not sent to other nodes; shorten them"
+              .formatted(neededBytes, NodeRecord.MAX_SIZE);
+      effects.execute(() -> LOG.log(Level.WARNING, text));
+    }
+    Runnable copyChanged = record.map(copies::putOwn).orElseGet(() -> copies.discard(self));
+    latest = services;
     isRestored = false;
-    listeners.forEach(listener -> listener.accept(services));
-    return hash;
+    // A listener sends the change before the copy starts a snapshot and the writes.
+    listeners.forEach(listener -> effects.execute(() -> listener.accept(this)));
+    effects.execute(copyChanged);
+    return record.map(NodeRecord::hash).orElse("");
   }
 
   /**
    * Updates the record with these services and returns it. Returns empty if there are no services
    * and no record exists.
    */
-  synchronized Optional<NodeRecord> update(String node, SortedMap<String, RecordedService> all) {
+  Optional<NodeRecord> update(String node, SortedMap<String, RecordedService> all) {
     SortedMap<String, RecordedService> services = RecordLimits.limited(all);
-    surplusServices = all.size() - services.size();
     State last = present;
     if (last == null && services.isEmpty()) {
       return Optional.empty();
@@ -220,14 +239,13 @@ public final class LocalRecord {
               services);
       present = last;
     }
+    omitted = new RecordLimits.Omitted(all.size() - services.size(), lacksReasons, isTooLong());
     return Optional.of(last.record);
   }
 
   /** Returns what the record leaves out. */
-  public synchronized RecordLimits.Omitted omitted() {
-    return present == null
-        ? RecordLimits.Omitted.NOTHING
-        : new RecordLimits.Omitted(surplusServices, lacksReasons, isTooLong());
+  public RecordLimits.Omitted omitted() {
+    return present == null ? RecordLimits.Omitted.NOTHING : omitted;
   }
 
   private boolean isTooLong() {
@@ -239,7 +257,6 @@ public final class LocalRecord {
    * first. If that is not enough, tags and metadata are dropped, starting with the largest entries
    * of the local user who uses the most space.
    */
-  @GuardedBy("this")
   private SortedMap<String, String> texts(SortedMap<String, RecordedService> services) {
     SortedMap<String, String> texts = new TreeMap<>();
     // The previous texts are reused only if they include the reasons.
@@ -318,13 +335,14 @@ public final class LocalRecord {
   }
 
   /** Returns whether a service is new to the record or is recorded as starting. */
-  public synchronized boolean isStarting(String endpoint) {
-    RecordedService service = present == null ? null : present.services.get(endpoint);
+  public boolean isStarting(String endpoint) {
+    State now = present;
+    RecordedService service = now == null ? null : now.services.get(endpoint);
     return service == null || service.state() == RecordedService.State.STARTING;
   }
 
   @SuppressWarnings("ReferenceEquality") // Each version is a new object.
-  synchronized boolean hasUnsentChange() {
+  boolean hasUnsentChange() {
     return sent != present;
   }
 
@@ -339,14 +357,14 @@ public final class LocalRecord {
   }
 
   /** Subscribes a node to changes. Returns false if it is already a reader. */
-  synchronized boolean addReader(String node) {
+  boolean addReader(String node) {
     return readers.add(node);
   }
 
   /**
    * Unsubscribes a node that was downgraded to an older release. Returns whether it was a reader.
    */
-  synchronized boolean removeReader(String node) {
+  boolean removeReader(String node) {
     return readers.remove(node);
   }
 
@@ -354,28 +372,29 @@ public final class LocalRecord {
    * Removes readers that have left the cluster, once the list is large and more than twice the size
    * of the cluster.
    */
-  synchronized void pruneReaders(Set<String> present) {
+  void pruneReaders(Set<String> present) {
     if (readers.size() > MIN_READERS && readers.size() > 2 * present.size()) {
       readers.retainAll(present);
     }
   }
 
   /** Returns the current service record; empty while this node has none. */
-  synchronized Optional<NodeRecord> record() {
+  Optional<NodeRecord> record() {
     return Optional.ofNullable(present).map(State::record);
   }
 
   /** Returns the nodes that receive changes, sorted by name. */
-  synchronized Set<String> readers() {
+  Set<String> readers() {
     return new TreeSet<>(readers);
   }
 
   /** Serializes the state from which the next process resumes. */
-  synchronized String text() {
+  String text() {
     String names = JsonArray.ofTexts(List.copyOf(readers)).compact();
-    return present == null
+    State now = present;
+    return now == null
         ? "{\"readers\":%s}\n".formatted(names)
         : "{\"format\":6,\"readers\":%s,\"secret\":%s,\"record\":%s}\n"
-            .formatted(names, JsonValue.of(present.secret).compact(), present.record.jsonText());
+            .formatted(names, JsonValue.of(now.secret).compact(), now.record.jsonText());
   }
 }

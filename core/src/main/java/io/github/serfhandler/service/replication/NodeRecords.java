@@ -193,8 +193,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   /**
    * Returns a view, for a command, of the copies that the daemon keeps in a configuration
-   * directory. Each {@link #apply} reads their current state. If no daemon is running, a copy
-   * applies only if the tags confirm it.
+   * directory. Each {@link #apply} reads their current state, so only one thread at a time may call
+   * it. If no daemon is running, a copy applies only if the tags confirm it.
    *
    * @param isReplicated whether the daemon's settings let it exchange records
    */
@@ -254,7 +254,10 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
         return;
       }
       used = next;
-      if (copies.keySet().stream().noneMatch(this::isCompressed)) {
+      Set<String> compressed = new HashSet<>(copies.keySet());
+      compressed.removeAll(uncompressed.keySet());
+      compressed.remove(own);
+      if (compressed.isEmpty()) {
         return;
       }
       for (Copy copy : copies.values()) {
@@ -262,11 +265,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       }
       isChanged = true;
     }
-    listeners.forEach(Runnable::run);
-  }
-
-  private synchronized boolean isCompressed(String node) {
-    return !node.equals(own) && !uncompressed.containsKey(node);
+    notifyListeners();
   }
 
   /** Returns the copy of a node's record. */
@@ -292,20 +291,43 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * @return whether a copy of the node's record is stored now
    */
   boolean put(NodeRecord record, String older, boolean isFromOwner) {
+    Runnable notices;
     boolean hasCopy;
     synchronized (this) {
-      Copy old = copies.get(record.node());
-      RecordAge age = old == null ? new RecordAge(record.hash()) : old.age;
-      if (!age.advance(record.hash(), older, isFromOwner, nanoTime.getAsLong())) {
-        return true;
-      }
-      keep(
-          new Copy(record, age, Instant.MIN),
-          /* isInUse= */ old != null || record.node().equals(own));
+      notices = store(record, older, isFromOwner);
       hasCopy = copies.containsKey(record.node());
     }
-    listeners.forEach(Runnable::run);
+    notices.run();
     return hasCopy;
+  }
+
+  @GuardedBy("this")
+  private Runnable store(NodeRecord record, String older, boolean isFromOwner) {
+    Copy old = copies.get(record.node());
+    RecordAge age = old == null ? new RecordAge(record.hash()) : old.age;
+    if (!age.advance(record.hash(), older, isFromOwner, nanoTime.getAsLong())) {
+      return () -> {};
+    }
+    List<NodeRecord> evicted =
+        keep(
+            new Copy(record, age, Instant.MIN),
+            /* isInUse= */ old != null || record.node().equals(own));
+    return () -> {
+      evicted.forEach(NodeRecords::logEviction);
+      notifyListeners();
+    };
+  }
+
+  private void notifyListeners() {
+    listeners.forEach(Runnable::run);
+  }
+
+  private static void logEviction(NodeRecord evicted) {
+    log()
+        .log(
+            Level.WARNING,
+            "not enough memory for %s (%d bytes), so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
+                .formatted(evicted, evicted.size()));
   }
 
   /** Returns the hashes of the records that the copy of a node is known to supersede. */
@@ -340,9 +362,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     copies.values().forEach(copy -> copy.age.doubt());
   }
 
-  /** Stores a copy, and evicts it or much larger ones while the total size exceeds the limit. */
+  /**
+   * Stores a copy, and evicts it or much larger ones while the total size exceeds the limit.
+   * Returns the evicted records.
+   */
   @GuardedBy("this")
-  private void keep(Copy copy, boolean isInUse) {
+  private List<NodeRecord> keep(Copy copy, boolean isInUse) {
     String node = copy.record.node();
     forget(node);
     copies.put(node, copy);
@@ -355,19 +380,17 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     refusals.remove(node);
     isChanged = true;
     long limit = isInUse ? maxSize + maxSize / GROWTH_DIVISOR : maxSize;
+    List<NodeRecord> all = new ArrayList<>();
     while (size > limit && copies.containsKey(node)) {
       NodeRecord evicted = toEvict(copy.record);
-      log()
-          .log(
-              Level.WARNING,
-              "not enough memory for %s (%d bytes), so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
-                  .formatted(evicted, evicted.size()));
+      all.add(evicted);
       drop(evicted.node());
       refusals.put(
           evicted.node(),
           new Refusal(MissingRecords.Cause.NO_MEMORY, evicted.hash(), evicted.memory()));
     }
     compressOldest();
+    return all;
   }
 
   @GuardedBy("this")
@@ -407,36 +430,43 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    *
    * @param predecessors null if the file does not list them
    */
-  synchronized void restore(
-      NodeRecord record, @Nullable List<String> predecessors, Instant writtenAt) {
+  void restore(NodeRecord record, @Nullable List<String> predecessors, Instant writtenAt) {
     List<String> earlier = predecessors == null ? List.of() : predecessors;
     Copy copy =
         new Copy(record, new RecordAge(record.hash(), earlier, nanoTime.getAsLong()), writtenAt);
     copy.isUnordered = predecessors == null;
-    Copy old = copies.get(record.node());
-    if (old != null && old.age.isConfirmed()) {
-      copy.age.confirm();
+    List<NodeRecord> evicted;
+    synchronized (this) {
+      Copy old = copies.get(record.node());
+      if (old != null && old.age.isConfirmed()) {
+        copy.age.confirm();
+      }
+      evicted = keep(copy, /* isInUse= */ true);
     }
-    keep(copy, /* isInUse= */ true);
+    evicted.forEach(NodeRecords::logEviction);
   }
 
-  /** Restores this node's own record, unless its copy has been restored with its predecessors. */
-  synchronized void restoreOwn(NodeRecord record) {
+  /**
+   * Restores this node's own record, unless its copy has been restored with its predecessors. Call
+   * it before the {@link LocalRecord} is in use.
+   */
+  void restoreOwn(NodeRecord record) {
     if (get(record.node()).filter(saved -> saved.hash().equals(record.hash())).isEmpty()) {
       restore(record, List.of(), Instant.now());
     }
   }
 
-  /** Stores this node's own record, which applies regardless of the tags. */
-  void putOwn(NodeRecord record) {
-    NodeRecord last;
-    synchronized (this) {
-      last = own.equals(record.node()) ? get(own).orElse(null) : null;
-      own = record.node();
-    }
-    if (last == null || !record.equals(last)) {
-      put(record);
-    }
+  /**
+   * Stores this node's own record, which applies regardless of the tags.
+   *
+   * @return the action that notifies the listeners, which the caller runs without any lock
+   */
+  synchronized Runnable putOwn(NodeRecord record) {
+    Copy last = own.equals(record.node()) ? copies.get(own) : null;
+    own = record.node();
+    return last != null && record.equals(last.record)
+        ? () -> {}
+        : store(record, record.hash(), /* isFromOwner= */ true);
   }
 
   /**
@@ -458,14 +488,17 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   /** Removes a copy, so that the node's tags apply until a new copy arrives. */
   void remove(String node) {
-    synchronized (this) {
-      own = own.equals(node) ? "" : own;
-      if (!copies.containsKey(node)) {
-        return;
-      }
-      drop(node);
+    discard(node).run();
+  }
+
+  /** Like {@link #remove}, for a caller with a lock, which runs the result after releasing it. */
+  synchronized Runnable discard(String node) {
+    own = own.equals(node) ? "" : own;
+    if (!copies.containsKey(node)) {
+      return () -> {};
     }
-    listeners.forEach(Runnable::run);
+    drop(node);
+    return this::notifyListeners;
   }
 
   @GuardedBy("this")
@@ -540,12 +573,18 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * nothing has changed.
    */
   @Override
-  @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
-  public synchronized Catalog apply(Catalog catalog) {
-    long now = nanoTime.getAsLong();
+  public Catalog apply(Catalog catalog) {
     if (reader != null) {
       reader.run();
-    } else if (catalog == ofTags
+    }
+    return completeCached(catalog);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
+  private synchronized Catalog completeCached(Catalog catalog) {
+    long now = nanoTime.getAsLong();
+    if (maintainsCopies()
+        && catalog == ofTags
         && !isChanged
         && (resultExpiry == null || !Reactions.isDue(resultExpiry - now))) {
       return result;
@@ -624,7 +663,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       copy.isBrief = false;
     }
     Set<String> products = used;
-    if (!copy.isBrief && products != null && isCompressed(node.name())) {
+    boolean isCompressed = !node.name().equals(own) && !uncompressed.containsKey(node.name());
+    if (!copy.isBrief && products != null && isCompressed) {
       next = next.with(one -> products.contains(one.product()) ? one : one.withoutDetails());
       copy.isBrief = true;
     }

@@ -83,7 +83,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** A message of this length fits the smallest MTU of IPv4, 576 bytes, with all its headers. */
   private static final int SMALL_MESSAGE = 400;
 
-  /** Packets to more members would hold the lock of the registry for too long. */
+  /** Packets to more members would delay the thread that makes the change for too long. */
   private static final int MAX_INLINE_MEMBERS = 64;
 
   /** How often requests in progress are reviewed, because a response may call for another one. */
@@ -228,10 +228,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.saver = new RecordSaver(scheduler, this, records, own, files, now);
     List.of(responses, own, records).forEach(DiskAccess::forbidUnder);
     records.onChange(listener);
-    own.addListener(services -> ownUpdated());
+    own.addListener(same -> ownUpdated());
   }
 
-  /** Sends a change before storing its copy, which starts a snapshot and the writes. */
+  /** Sends an isolated change on the thread that has made it. */
   private void ownUpdated() {
     if (hasAnnounced && catalog.nodes().size() <= MAX_INLINE_MEMBERS && working.tryLock()) {
       try {
@@ -240,20 +240,13 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         if (repeated.length == 0 && sender.isAvailable() && sending.waitAt(now) == 0) {
           sendChange(now);
         }
-        storeOwn(); // No response may have an older record than the change.
       } finally {
         working.unlock();
       }
-    } else {
-      storeOwn();
     }
     if (!hasAnnounced || own.hasUnsentChange()) {
       worker.signal();
     }
-  }
-
-  private void storeOwn() {
-    own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self));
   }
 
   private void changed() {
@@ -315,7 +308,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     Catalog before = catalog;
     catalog = members;
     records.forgetRemoved(before, members);
-    own.setNode(sender.hasFailed() ? "" : node);
+    own.setNode(node, !sender.hasFailed());
     Set<String> legacy = releases.withoutRecords();
     for (String downgraded : legacy) {
       records.remove(downgraded); // Its release leaves the record tag unchanged.

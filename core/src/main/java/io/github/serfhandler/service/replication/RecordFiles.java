@@ -118,12 +118,12 @@ class RecordFiles {
   LocalRecord restore(NodeRecords into, RandomGenerator random) {
     read(into);
     return own.read(
-        new LocalRecord(JsonObject.EMPTY, random),
+        new LocalRecord(JsonObject.EMPTY, into, random),
         saved -> restore(saved.asObject(), into, random));
   }
 
   private LocalRecord restore(JsonObject saved, NodeRecords into, RandomGenerator random) {
-    LocalRecord record = new LocalRecord(saved, random);
+    LocalRecord record = new LocalRecord(saved, into, random);
     boolean hasRebooted = saved.member(BOOT).filter(id -> !id.asText().equals(boot)).isPresent();
     if (hasRebooted) {
       record.forgetServices();

@@ -20,7 +20,7 @@ class CheckLogTest {
         new CheckTracker(
             service.checks().get(0), service.id(), HealthStatus.PENDING, Instant.EPOCH, 0);
     for (HealthStatus status : results) {
-      check.log.warnOnce(service, check.spec, CheckResult.of(status, "secret=1"), log);
+      check.log.warnOnce(service, check.spec, CheckResult.of(status, "secret=1"), log::log);
     }
     return log.take();
   }

@@ -854,6 +854,42 @@ class LocalServicesTest {
   }
 
   @Test
+  void reportsAnExpiryWithoutTheLockAndBeforeTheRemoval() {
+    List<Integer> sizes = new ArrayList<>();
+    services
+        .registrar()
+        .onFailure(name -> sizes.add(Thread.holdsLock(services) ? -1 : services.size()));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))), Owner.TRUSTED);
+    for (int i = 0; i < 3; i++) {
+      clock.advance(Duration.ofNanos(i == 0 ? TTL.toNanos() : services.checkLoop().remaining()));
+      assertThat(services.checkLoop().start()).isEmpty();
+    }
+    assertThat(sizes).containsExactly(1);
+    assertThat(services.size()).isZero();
+  }
+
+  @Test
+  void runsAllEffectsInOrderAfterAFailedTransaction() {
+    List<String> steps = new ArrayList<>();
+    Runnable failing =
+        () -> {
+          throw new IllegalStateException("failed");
+        };
+    Runnable transaction =
+        () -> {
+          services.afterTransaction(() -> steps.add("locked: " + Thread.holdsLock(services)));
+          services.afterTransaction(failing);
+          services.afterTransaction(() -> steps.add("last"));
+          steps.add("transaction");
+          failing.run();
+        };
+
+    assertThatThrownBy(() -> services.update(transaction)).hasMessage("failed");
+
+    assertThat(steps).containsExactly("transaction", "locked: false", "last");
+  }
+
+  @Test
   void reportsACrashAsAFailure() {
     List<String> failures = new ArrayList<>();
     services.registrar().onFailure(failures::add);

@@ -118,7 +118,7 @@ class NodeRecordsTest {
 
   @Test
   void theOwnServicesAreKnownWhileTheSerfAgentLeaves() {
-    records.putOwn(record);
+    records.putOwn(record).run();
     Member self =
         new Member("n1", InetAddress.getLoopbackAddress(), 7946, Map.of(), MemberStatus.LEAVING);
     assertThat(records.apply(Catalog.of(List.of(self))).nodes().get(0).services()).hasSize(3);
@@ -232,7 +232,7 @@ class NodeRecordsTest {
             "shop/new:1 []",
             "shop/mail:25 [v1]",
             "shop/db:5432 down connection refused [v1]");
-    records.putOwn(record);
+    records.putOwn(record).run();
     assertThat(shown("svc", "shop/new:1", Node.RECORD, "other"))
         .hasSize(3)
         .contains("shop/web:80 [v1]");
@@ -274,7 +274,9 @@ class NodeRecordsTest {
               .with(new InstanceMetadata(new ServiceMetadata(List.of(tag), Map.of()))));
     }
     NodeRecord sent =
-        new LocalRecord(JsonObject.EMPTY, new Random(1)).update("n1", services).orElseThrow();
+        new LocalRecord(JsonObject.EMPTY, records, new Random(1))
+            .update("n1", services)
+            .orElseThrow();
     NodeRecord read =
         NodeRecord.parse(RecordMessage.read(RecordMessage.text(RecordMessage.write(sent.json()))));
     assertThat(read.services()).hasSize(1_000);
@@ -376,9 +378,15 @@ class NodeRecordsTest {
     try (RecordExchange first = exchange(new NodeRecords(() -> now), files)) {
       first.updateMembers("n1", Catalog.EMPTY);
       hash =
-          first.local().update(new TreeMap<>(Map.of("shop/web:80", service(tagged, true))), true);
+          first
+              .local()
+              .update(
+                  new TreeMap<>(Map.of("shop/web:80", service(tagged, true))), true, Runnable::run);
       String unused =
-          first.local().update(new TreeMap<>(Map.of("shop/web:80", service(last, true))), true);
+          first
+              .local()
+              .update(
+                  new TreeMap<>(Map.of("shop/web:80", service(last, true))), true, Runnable::run);
     }
     exchange(records, files).close();
     String down = tagged.isDown() ? "shop/web:80" : "";
@@ -566,7 +574,7 @@ class NodeRecordsTest {
     assertThat(before.apply(Catalog.of(List.of(member))).nodes().get(0).isRecorded()).isTrue();
     RecordFiles files = files(folder, "first");
     files.write(before, Set.of("n1"));
-    files.keepAtStop(new LocalRecord(JsonObject.EMPTY, new Random(1)), before);
+    files.keepAtStop(new LocalRecord(JsonObject.EMPTY, records, new Random(1)), before);
 
     assertThat(files(folder, boot).restore(records, new Random(1)).exists()).isFalse();
 
@@ -577,7 +585,7 @@ class NodeRecordsTest {
   @CsvSource({"first, 1", "second, 0"})
   void aNodeKnowsItsServicesAfterARestartOfSerfButNotAfterAReboot(
       String boot, int services, @TempDir Path folder) {
-    LocalRecord own = new LocalRecord(JsonObject.EMPTY, new Random(1));
+    LocalRecord own = new LocalRecord(JsonObject.EMPTY, records, new Random(1));
     assertThat(own.update("n1", new TreeMap<>(Map.of("shop/web:80", service(State.WORKS, true)))))
         .isPresent();
     files(folder, "first").keep(own, /* isUrgent= */ true);

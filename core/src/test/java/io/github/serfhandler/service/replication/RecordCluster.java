@@ -168,7 +168,7 @@ final class RecordCluster extends VirtualTime {
     @Override
     LocalRecord restore(NodeRecords into, RandomGenerator random) {
       read(into);
-      LocalRecord record = new LocalRecord(JsonValue.parse(own).asObject(), random);
+      LocalRecord record = new LocalRecord(JsonValue.parse(own).asObject(), into, random);
       record.record().ifPresent(into::restoreOwn);
       return record;
     }
@@ -419,7 +419,7 @@ final class RecordCluster extends VirtualTime {
             new RecordedService(
                 service.state(), isNamed, service.reason(), service.since(), service.metadata()));
       }
-      String hash = exchange.local().update(told, /* hasRoomForTag= */ true);
+      String hash = exchange.local().update(told, /* hasRoomForTag= */ true, Runnable::run);
       Map<String, String> next = new TreeMap<>();
       next.put("svc", String.join(",", named));
       next.put("down", String.join(",", down));

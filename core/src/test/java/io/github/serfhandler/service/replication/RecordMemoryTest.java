@@ -74,7 +74,7 @@ class RecordMemoryTest {
   @Test
   void theOwnRecordIsKeptAtTheLimit() {
     NodeRecords records = full();
-    records.putOwn(record("z", 10));
+    records.putOwn(record("z", 10)).run();
     assertThat(nodes(records)).hasSize(3).contains("z");
   }
 
