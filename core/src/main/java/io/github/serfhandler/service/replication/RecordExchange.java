@@ -39,7 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -85,6 +85,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Packets to more members would delay the thread that makes the change for too long. */
   private static final int MAX_INLINE_MEMBERS = 64;
+
+  /** The worker's delay while another thread is sending a change. */
+  private static final long BUSY_NANOS = Duration.ofMillis(1).toNanos();
 
   /** How often requests in progress are reviewed, because a response may call for another one. */
   private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(3);
@@ -175,8 +178,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Confined to the thread that receives messages. */
   private final RateLimiter reading;
 
-  /** Guards the following fields, the sending of responses, and the schedule of the saver. */
-  private final ReentrantLock working = new ReentrantLock();
+  /**
+   * Whether a thread owns the following fields, the sending of responses, and the schedule of the
+   * saver. No thread waits for that: a change leaves its work to the worker, which tries again.
+   */
+  private final AtomicBoolean isWorking = new AtomicBoolean();
 
   private final RateLimiter sending;
   private byte[] repeated = new byte[0];
@@ -233,7 +239,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Sends an isolated change on the thread that has made it. */
   private void ownUpdated() {
-    if (hasAnnounced && catalog.nodes().size() <= MAX_INLINE_MEMBERS && working.tryLock()) {
+    if (hasAnnounced && catalog.nodes().size() <= MAX_INLINE_MEMBERS && !isWorking.getAndSet(true)) {
       try {
         long now = scheduler.nanoTime();
         // The worker combines the further changes of a burst.
@@ -241,7 +247,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
           sendChange(now);
         }
       } finally {
-        working.unlock();
+        isWorking.set(false);
       }
     }
     if (!hasAnnounced || own.hasUnsentChange()) {
@@ -522,7 +528,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Does what is due, and returns the nanoseconds until the next call. */
   long work() {
-    working.lock();
+    if (isWorking.getAndSet(true)) {
+      return BUSY_NANOS;
+    }
     try {
       long now = scheduler.nanoTime();
 
@@ -530,7 +538,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
       return Math.min(next, Math.min(saver.saveChange(now), saver.save(now)));
     } finally {
-      working.unlock();
+      isWorking.set(false);
     }
   }
 
