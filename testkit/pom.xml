@@ -13,6 +13,11 @@
   <name>serf-handler testkit</name>
   <description>A scriptable fake agent, real serf agents on loopback, a manual clock</description>
 
+  <properties>
+    <!-- Users' projects inherit this version of JUnit's API, and those with JUnit 5 fail with a later one. -->
+    <junit.version>5.14.5</junit.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.msgpack</groupId>

@@ -17,6 +17,19 @@
     <serf-handler.version>0.2.0</serf-handler.version>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- Gives all parts of JUnit the same version, including the one that the testkit uses. -->
+      <dependency>
+        <groupId>org.junit</groupId>
+        <artifactId>junit-bom</artifactId>
+        <version>6.1.3</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <!-- Provided: serf-handler has it when it loads this jar. -->
     <dependency>
@@ -49,7 +62,6 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>
