@@ -43,7 +43,7 @@ class RolloutGoalsTest {
           Set.of(19L, 34L, 62L, 181L));
 
   /**
-   * The share of all scenarios that miss a goal: 15 of the default seeds, and 49 of 1,000 others.
+   * The share of all scenarios that miss a goal: 17 of the default seeds, and 49 of 1,000 others.
    */
   private static final double KNOWN_MISS_RATE = 0.07;
 
