@@ -11,6 +11,7 @@ import io.github.serfhandler.config.validation.Rules;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Listeners;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +53,7 @@ public final class LocalReplica {
   private final Purges purges;
   private final Rejections rejected = new Rejections();
   private final UpdateValidator validator;
-  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final Listeners<Listener> listeners = new Listeners<>();
   private final Set<String> kept = ConcurrentHashMap.newKeySet();
   private volatile Set<String> shared = Set.of();
   private volatile boolean knowsProducts;

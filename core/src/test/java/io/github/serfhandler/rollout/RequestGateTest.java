@@ -591,7 +591,9 @@ class RequestGateTest {
           return 0;
         };
     host.balancer =
-        query -> Optional.of(watches.report(query, List.of(balancer.traffic, other.traffic), cluster.now));
+        query ->
+            Optional.of(
+                watches.report(query, List.of(balancer.traffic, other.traffic), cluster.now));
     RolloutCoordinator coordinator = update();
     Rollout.Batch canary = coordinator.rollout().batches().get(0);
     assertThat(coordinator.rollout().failure()).isEmpty();

@@ -56,7 +56,8 @@ final class ServiceClients {
             .map(it -> new Peak(it.begin(), it.end(), it.ramp(), it.rate() * instances))
             .toList();
     clients =
-        new SimulatedClients(cluster, scenario.rate * instances, scaled, backends, cluster.random.split());
+        new SimulatedClients(
+            cluster, scenario.rate * instances, scaled, backends, cluster.random.split());
     clients.size = scenario.clients;
   }
 

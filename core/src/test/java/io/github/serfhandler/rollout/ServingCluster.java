@@ -110,7 +110,8 @@ final class ServingCluster implements AutoCloseable {
   }
 
   private SimulatedBalancer addBackend(ServingNode node, String service) {
-    SimulatedBalancer backend = new SimulatedBalancer(cluster, 0, "shop/" + service, cluster.random.split());
+    SimulatedBalancer backend =
+        new SimulatedBalancer(cluster, 0, "shop/" + service, cluster.random.split());
     backend.balance = scenario.balance;
     if (scenario.cookieSeconds > 0) {
       backend.hasCookies = true;

@@ -29,10 +29,13 @@ final class SuspectModule implements AgentModule {
     this.saved = file.read(JsonObject.EMPTY, suspects::restore);
     List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
     context.state().services().registrar().onFailure(suspects::failed);
-    suspects.configure(replica.store(), key ->
-        files.dependsOn(key.toString())
-            || replica.store().readers().isWatched(key)
-            || rules.stream().anyMatch(one -> one.run().isPresent() && one.match().matches(key)));
+    suspects.configure(
+        replica.store(),
+        key ->
+            files.dependsOn(key.toString())
+                || replica.store().readers().isWatched(key)
+                || rules.stream()
+                    .anyMatch(one -> one.run().isPresent() && one.match().matches(key)));
   }
 
   @Override
@@ -43,10 +46,12 @@ final class SuspectModule implements AgentModule {
     registry.report(
         "suspect changes", Duration.ZERO, suspects.problemChanges(), suspects::problems);
     registry.onDisk.add(SuspectChanges.FILE, Registry.SPACING, this::save);
-    registry.lifecycle.add(Lifecycle.Part.CLUSTER, () -> {
- suspects.flush();
- save();
- });
+    registry.lifecycle.add(
+        Lifecycle.Part.CLUSTER,
+        () -> {
+          suspects.flush();
+          save();
+        });
   }
 
   private void save() {

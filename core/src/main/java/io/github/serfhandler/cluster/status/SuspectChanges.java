@@ -54,7 +54,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Names the configuration change that preceded the failure of a service on this node. Thread-safe:
- * a {@link Loop} owns the state, reads the history of the keys, and publishes a {@link Known} value.
+ * a {@link Loop} owns the state, reads the history of the keys, and publishes a {@link Known}
+ * value.
  *
  * <p>A change is a suspect if this node began to use it at most 15 minutes before the failure
  * began, and it has not been undone. For example, {@code shop/db} changes at 12:00, and {@code
@@ -150,7 +151,8 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   /** Notes that an instance of a service such as {@code shop/web} is removed for a failure. */
   public void failed(String service) {
     long now = clock.millis();
-    loop.post(() -> services.computeIfAbsent(service, any -> new InstanceLoss()).distrustRemovals(now));
+    loop.post(
+        () -> services.computeIfAbsent(service, any -> new InstanceLoss()).distrustRemovals(now));
   }
 
   /** Follows the subscription and the local instances. Does not block. */
@@ -214,7 +216,10 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   @Override
   public void changedTogether(List<KeyChange> set) {
     long now = clock.millis();
-    post(set.stream().map(one -> new Notification(one.key(), one.version(), now, one.isRenewal())).toList());
+    post(
+        set.stream()
+            .map(one -> new Notification(one.key(), one.version(), now, one.isRenewal()))
+            .toList());
   }
 
   private void post(List<Notification> set) {
@@ -236,7 +241,8 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
 
   private void queue(Notification event) {
     Key key = event.key;
-    if (key.name().startsWith(SharedMetadata.KEY_PREFIX) || !subscribed.containsKey(key.product())) {
+    if (key.name().startsWith(SharedMetadata.KEY_PREFIX)
+        || !subscribed.containsKey(key.product())) {
       return;
     }
     if (changes.stream()
@@ -445,7 +451,8 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
     return service.startsWith(product + "/");
   }
 
-  private static Optional<Problem> explain(String service, long since, List<RecentChange> changes, Set<String> products) {
+  private static Optional<Problem> explain(
+      String service, long since, List<RecentChange> changes, Set<String> products) {
     List<RecentChange> suspects =
         before(changes, since).stream()
             .filter(one -> products.contains(one.key().product()))

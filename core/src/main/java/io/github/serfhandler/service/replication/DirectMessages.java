@@ -13,6 +13,7 @@ import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Listeners;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.util.Addresses;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
@@ -79,7 +79,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private final Logger log;
   private final MemberPorts ports;
   private final int maxPacket = SerfMessage.maxPayload(NAME);
-  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final Listeners<Runnable> listeners = new Listeners<>();
   private final SendQueue awaitingTime;
   private final SelfTester tester;
 

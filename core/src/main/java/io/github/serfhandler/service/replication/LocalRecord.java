@@ -8,6 +8,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.schedule.Listeners;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -21,7 +22,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -55,7 +55,7 @@ public final class LocalRecord {
   private final NodeRecords copies;
   private final RandomGenerator random;
   private final boolean isFromEarlierRelease;
-  private final List<Consumer<LocalRecord>> listeners = new CopyOnWriteArrayList<>();
+  private final Listeners<Consumer<LocalRecord>> listeners = new Listeners<>();
 
   private volatile @Nullable BackgroundWriter writer;
 
@@ -211,7 +211,7 @@ public final class LocalRecord {
     latest = services;
     isRestored = false;
     // A listener sends the change before the copy starts a snapshot and the writes.
-    listeners.forEach(listener -> effects.execute(() -> listener.accept(this)));
+    effects.execute(() -> listeners.forEach(listener -> listener.accept(this)));
     effects.execute(copyChanged);
     return record.map(NodeRecord::hash).orElse("");
   }

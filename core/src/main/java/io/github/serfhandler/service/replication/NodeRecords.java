@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.schedule.Listeners;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.service.replication.RecordAge.Source;
 import io.github.serfhandler.util.LazyLogger;
@@ -28,7 +29,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -111,7 +111,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private record Refusal(MissingRecords.Cause cause, String hash, long size) {}
 
   private final LongSupplier nanoTime;
-  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final Listeners<Runnable> listeners = new Listeners<>();
 
   @GuardedBy("this")
   private final Map<String, Copy> copies = new HashMap<>();

@@ -239,7 +239,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Sends an isolated change on the thread that has made it. */
   private void ownUpdated() {
-    if (hasAnnounced && catalog.nodes().size() <= MAX_INLINE_MEMBERS && !isWorking.getAndSet(true)) {
+    if (hasAnnounced
+        && catalog.nodes().size() <= MAX_INLINE_MEMBERS
+        && !isWorking.getAndSet(true)) {
       try {
         long now = scheduler.nanoTime();
         // The worker combines the further changes of a burst.

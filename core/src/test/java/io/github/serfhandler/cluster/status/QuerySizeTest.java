@@ -220,7 +220,8 @@ class QuerySizeTest {
             RecentChange.Type.PUBLISHED,
             "root@" + NAME);
     ManualClock clock = ManualClock.create();
-    SuspectChanges suspects = new SuspectChanges(new Scheduler(clock, new VirtualTime()), new RecordingLog());
+    SuspectChanges suspects =
+        new SuspectChanges(new Scheduler(clock, new VirtualTime()), new RecordingLog());
     JsonValue unused =
         suspects.restore(
             JsonObject.builder()
@@ -235,7 +236,10 @@ class QuerySizeTest {
             Map.of(),
             Map.of(),
             ProductSubscription.of(List.of(NAME), List.of())));
-    suspects.configure(new LocalStore(Path.of("unused"), new FileStore(clock, notice -> {}), clock, 10, notice -> {}), key -> true);
+    suspects.configure(
+        new LocalStore(
+            Path.of("unused"), new FileStore(clock, notice -> {}), clock, 10, notice -> {}),
+        key -> true);
     suspects.flush();
     assertThat(received(Queries.SUSPECT, suspects.answer(sent(Queries.SUSPECT, query))).problems())
         .singleElement()

@@ -382,8 +382,7 @@ class SuspectChangesTest {
 
   @Test
   void runsOnlyForLocalChangesAndDeadlines() throws InterruptedException {
-    ObservedTask<JsonObject> saved =
-        new ObservedTask<>(suspects::json);
+    ObservedTask<JsonObject> saved = new ObservedTask<>(suspects::json);
     ObservedTask<List<Problem>> shown =
         new ObservedTask<>(suspects.problemChanges(), suspects::problems);
     see("", UP);

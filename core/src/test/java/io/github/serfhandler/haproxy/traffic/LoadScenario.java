@@ -117,15 +117,19 @@ public record LoadScenario(
     List<SimulatedCapacity> shared =
         capacities.stream().map(it -> new SimulatedCapacity(it, excess, timeout)).toList();
     List<SimulatedBalancer> all =
-        IntStream.range(0, balancers).mapToObj(i -> balancer(time, shared, random.split())).toList();
+        IntStream.range(0, balancers)
+            .mapToObj(i -> balancer(time, shared, random.split()))
+            .toList();
     all.forEach(setup);
     SimulatedClients clients = new SimulatedClients(time, rate, peaks, all, random);
     time.runTo(SECONDS * SECOND);
     return 100.0 * (clients.sent - clients.served) / clients.sent;
   }
 
-  private SimulatedBalancer balancer(VirtualTime time, List<SimulatedCapacity> shared, SplittableRandom random) {
-    SimulatedBalancer balancer = new SimulatedBalancer(time, random.nextLong(SECOND), "shop/web", random);
+  private SimulatedBalancer balancer(
+      VirtualTime time, List<SimulatedCapacity> shared, SplittableRandom random) {
+    SimulatedBalancer balancer =
+        new SimulatedBalancer(time, random.nextLong(SECOND), "shop/web", random);
     balancer.route(
         IntStream.range(0, shared.size())
             .mapToObj(i -> Fixtures.instance("node" + i, "10.0.0." + (i + 1), 80))

@@ -192,8 +192,11 @@ public final class SimulatedBalancer {
             .toList());
   }
 
-  /** Creates a backend without instances or requests, whose first sample begins at {@code start}. */
-  public SimulatedBalancer(VirtualTime events, long start, String service, SplittableRandom random) {
+  /**
+   * Creates a backend without instances or requests, whose first sample begins at {@code start}.
+   */
+  public SimulatedBalancer(
+      VirtualTime events, long start, String service, SplittableRandom random) {
     this.events = events;
     this.service = service;
     this.random = random;

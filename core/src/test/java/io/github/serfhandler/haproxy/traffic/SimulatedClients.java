@@ -31,7 +31,11 @@ public final class SimulatedClients {
 
   /** Creates clients that together send {@code rate} requests a second outside the peaks. */
   public SimulatedClients(
-      VirtualTime events, double rate, List<Peak> peaks, List<SimulatedBalancer> balancers, SplittableRandom random) {
+      VirtualTime events,
+      double rate,
+      List<Peak> peaks,
+      List<SimulatedBalancer> balancers,
+      SplittableRandom random) {
     this.events = events;
     this.rate = rate;
     this.peaks = peaks;
