@@ -27,6 +27,9 @@ public final class InMemorySource implements ConfigSource {
   /** Runs while the source is being watched. */
   public Change duringWatch = () -> {};
 
+  /** Runs after a key was read, before its entry is returned. */
+  public Change duringRead = () -> {};
+
   public interface Change {
     void make() throws InterruptedException;
   }
@@ -100,13 +103,15 @@ public final class InMemorySource implements ConfigSource {
   }
 
   @Override
-  public Optional<SourceEntry> read(Key key) throws SourceException {
+  public Optional<SourceEntry> read(Key key) throws SourceException, InterruptedException {
     if (faulty) {
       throw new IllegalStateException("a bug");
     }
     if (away) {
       throw new SourceException("memory is away");
     }
-    return Optional.ofNullable(entries.get(key.toString()));
+    Optional<SourceEntry> entry = Optional.ofNullable(entries.get(key.toString()));
+    duringRead.make();
+    return entry;
   }
 }

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * Decides which of the keys that a source has lost are deleted on the nodes. For example, if 9 of
- * 10 keys disappear at once, the nodes keep them. Confined to the thread of the source.
+ * 10 keys disappear at once, the nodes keep them. Confined to the watcher's executor.
  */
 record DeletionGuard(DeletePolicy policy, SourceSnapshot snapshot, SourceLog log) {
   /** Returns the deletions that follow from a complete listing with the given keys. */

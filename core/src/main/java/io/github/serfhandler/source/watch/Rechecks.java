@@ -1,11 +1,10 @@
 package io.github.serfhandler.source.watch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.schedule.Backoff;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,14 +30,12 @@ final class Rechecks {
     }
   }
 
-  @GuardedBy("this")
-  private final Map<Key, Due> waiting = new HashMap<>();
+  private final Map<Key, Due> waiting = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private final Map<Key, Backoff> pauses = new HashMap<>();
+  /** A backoff is used only while the entry of its key in {@link #waiting} is computed. */
+  private final Map<Key, Backoff> pauses = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private long pausesSince;
+  private volatile long pausesSince;
 
   Rechecks(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -55,31 +52,34 @@ final class Rechecks {
   /**
    * Schedules a comparison with exponential backoff, but with a delay of at most {@code longest}.
    */
-  synchronized void scheduleWithBackoff(Key key, Duration longest) {
+  void scheduleWithBackoff(Key key, Duration longest) {
     long now = nanoTime.getAsLong();
     if (now - pausesSince > 2 * MAX_PAUSE.toNanos()) {
       pauses.clear();
       pausesSince = now;
     }
-    if (!waiting.containsKey(key)) {
-      Duration pause = pauses.computeIfAbsent(key, k -> new Backoff(MIN_PAUSE, MAX_PAUSE)).next();
-      waiting.put(key, new Due(now + Math.min(pause.toNanos(), longest.toNanos()), false));
-    }
+    waiting.computeIfAbsent(
+        key,
+        same -> {
+          Duration pause =
+              pauses.computeIfAbsent(key, k -> new Backoff(MIN_PAUSE, MAX_PAUSE)).next();
+          return new Due(now + Math.min(pause.toNanos(), longest.toNanos()), false);
+        });
   }
 
   /** Resets the backoff of a key. */
-  synchronized void resetBackoff(Key key) {
+  void resetBackoff(Key key) {
     pauses.remove(key);
   }
 
   /** Schedules a comparison after the given delay, unless one is due earlier. */
-  synchronized void after(Duration pause, Key key) {
+  void after(Duration pause, Key key) {
     long time = nanoTime.getAsLong() + pause.toNanos();
     waiting.compute(key, (unused, due) -> due == null ? new Due(time, false) : due.atMost(time));
   }
 
   /** Marks a scheduled key as rejected by a validation rule. */
-  synchronized void rejected(Key key) {
+  void rejected(Key key) {
     waiting.computeIfPresent(key, (unused, due) -> new Due(due.time(), true));
   }
 
@@ -87,40 +87,35 @@ final class Rechecks {
    * Reschedules the rejected keys to be compared within the given delay, and returns whether there
    * are any.
    */
-  synchronized boolean retryRejected(Duration pause) {
+  boolean retryRejected(Duration pause) {
     long time = nanoTime.getAsLong() + pause.toNanos();
-    boolean found = false;
-    for (Map.Entry<Key, Due> each : waiting.entrySet()) {
-      if (each.getValue().isRejected()) {
-        each.setValue(new Due(Math.min(each.getValue().time(), time), false));
-        found = true;
-      }
-    }
+    boolean found = waiting.values().stream().anyMatch(Due::isRejected);
+    waiting.replaceAll(
+        (key, due) -> due.isRejected() ? new Due(Math.min(due.time(), time), false) : due);
     return found;
   }
 
   /** Makes all scheduled keys due immediately. */
-  synchronized void makeAllDue() {
+  void makeAllDue() {
     long now = nanoTime.getAsLong();
     waiting.replaceAll((key, due) -> due.atMost(now));
   }
 
-  synchronized void remove(Key key) {
+  void remove(Key key) {
     waiting.remove(key);
   }
 
   /** Returns the nanoseconds until the next key is due, at most {@code max}. */
-  synchronized long remaining(long max) {
+  long remaining(long max) {
     long now = nanoTime.getAsLong();
     return waiting.values().stream().mapToLong(due -> due.time() - now).reduce(max, Math::min);
   }
 
   /** Removes and returns a key that is due; null if there is none. */
-  synchronized @Nullable Key take() {
+  @Nullable Key take() {
     long now = nanoTime.getAsLong();
     for (Map.Entry<Key, Due> each : waiting.entrySet()) {
-      if (each.getValue().time() <= now) {
-        waiting.remove(each.getKey());
+      if (each.getValue().time() <= now && waiting.remove(each.getKey()) != null) {
         return each.getKey();
       }
     }

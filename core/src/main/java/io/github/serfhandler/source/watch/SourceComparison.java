@@ -26,7 +26,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the entries of a source with this node's replica of the configuration, and decides what
@@ -98,6 +100,8 @@ final class SourceComparison {
     LEFT_OUT_FOR_NOW,
     /** The nodes have a newer value, or have purged this one. */
     OUTDATED,
+    /** The decision needs the current value; see {@link #reread}. */
+    UNREAD,
     /** The source could not be read. */
     UNREADABLE,
     /** Another error occurred. */
@@ -163,12 +167,26 @@ final class SourceComparison {
    *
    * @param isRead whether the entry was just read directly from the source
    * @param isListed whether the entry comes from a listing
+   * @param current the finished {@link #reread} after {@link Outcome#UNREAD}; otherwise null
    */
-  Decision decide(SourceEntry entry, boolean isRead, boolean isListed) throws InterruptedException {
+  Decision decide(
+      SourceEntry entry,
+      boolean isRead,
+      boolean isListed,
+      @Nullable Future<Optional<SourceEntry>> current)
+      throws InterruptedException {
     Key key = entry.key();
     boolean isDeletion = entry.isDeletion();
     try {
-      return asRollingUpdate(compare(entry, isRead, isListed), entry.revision());
+      SourceEntry now =
+          current == null
+              ? entry
+              : SourceWatcher.result(current, SourceException.class)
+                  .orElseGet(() -> SourceEntry.deleted(key, entry.revision()));
+      return now.isDeletion() == isDeletion
+          ? asRollingUpdate(compare(now, isRead || current != null, isListed), entry.revision())
+          // The key changed in the meantime, and the source will report that too.
+          : Decision.NOTHING;
     } catch (RejectedException | TooLongException e) {
       return Decision.notPublished(Outcome.LEFT_OUT, isDeletion, String.valueOf(e.getMessage()));
     } catch (OutOfMemoryError | StackOverflowError e) {
@@ -235,7 +253,7 @@ final class SourceComparison {
   }
 
   private Decision compare(SourceEntry entry, boolean isRead, boolean isListed)
-      throws SourceException, InterruptedException {
+      throws InterruptedException {
     Key key = entry.key();
     Optional<Entry> stored = replica.store().entry(key);
     Optional<Version> newest = stored.map(Entry::version);
@@ -285,11 +303,7 @@ final class SourceComparison {
       return new Decision(Outcome.CHANGED, Optional.of(value), Optional.of(update), "", hints);
     }
     if (!isRead) {
-      SourceEntry now = reread(key).orElseGet(() -> SourceEntry.deleted(key, entry.revision()));
-      return now.isDeletion() == entry.isDeletion()
-          ? compare(now, /* isRead= */ true, isListed)
-          // The key changed in the meantime, and the source will report that too.
-          : Decision.NOTHING;
+      return Decision.of(Outcome.UNREAD, "");
     }
     if (newest.get().number() >= Version.MAX_NUMBER) {
       throw new RejectedException(

@@ -1,6 +1,5 @@
 package io.github.serfhandler.source.watch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -9,7 +8,6 @@ import io.github.serfhandler.util.Names;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,12 +38,10 @@ final class SourceLog {
   final Trigger changes = new Trigger();
 
   /** The last problem by subject. */
-  @GuardedBy("this")
-  private final Map<String, String> problems = new HashMap<>();
+  private final Map<String, String> problems = new ConcurrentHashMap<>();
 
   /** The items that are currently not published, by name. */
-  @GuardedBy("this")
-  private final SortedMap<String, LeftOut> leftOut = new TreeMap<>();
+  private final Map<String, LeftOut> leftOut = new ConcurrentHashMap<>();
 
   /** The hints that were logged. */
   private final Set<String> hints = ConcurrentHashMap.newKeySet();
@@ -71,22 +67,16 @@ final class SourceLog {
    */
   boolean skipped(String name, String reason, boolean isProblem) {
     LeftOut item = new LeftOut(name, reason, isProblem);
-    synchronized (this) {
-      if (leftOut.size() < MAX_SUBJECTS || leftOut.containsKey(name)) {
-        leftOut.put(name, item);
-      }
+    if (leftOut.size() < MAX_SUBJECTS || leftOut.containsKey(name)) {
+      leftOut.put(name, item);
     }
     return problem(name, item.name() + " is skipped: " + reason);
   }
 
   /** Logs the problem of a subject. Returns false if it was already logged. */
   boolean problem(String subject, String text) {
-    boolean isRemembered;
-    boolean isKnown;
-    synchronized (this) {
-      isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
-      isKnown = isRemembered && text.equals(problems.put(subject, text));
-    }
+    boolean isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
+    boolean isKnown = isRemembered && text.equals(problems.put(subject, text));
     log(isRemembered && !isKnown ? Level.WARNING : Level.DEBUG, text);
     if (!isKnown) {
       changes.fire();
@@ -101,25 +91,25 @@ final class SourceLog {
   }
 
   /** Forgets the problem of a subject. */
-  synchronized void resolved(String subject) {
+  void resolved(String subject) {
     problems.remove(subject);
     leftOut.remove(subject);
   }
 
   /** Forgets the unpublished items that have been removed from the source. */
-  synchronized void retain(Predicate<String> isPresent) {
-    List<String> gone = leftOut.keySet().stream().filter(isPresent.negate()).toList();
-    gone.forEach(this::resolved);
+  void retain(Predicate<String> isPresent) {
+    leftOut.keySet().stream().filter(isPresent.negate()).forEach(this::resolved);
   }
 
   /**
    * Returns the first five unpublished items with their reasons, and the number of further ones.
    */
-  synchronized List<String> leftOut() {
+  List<String> leftOut() {
+    SortedMap<String, LeftOut> all = new TreeMap<>(leftOut);
     List<String> shown =
-        new ArrayList<>(leftOut.values().stream().limit(MAX_SHOWN).map(LeftOut::toString).toList());
-    if (leftOut.size() > MAX_SHOWN) {
-      shown.add("and " + (leftOut.size() - MAX_SHOWN) + " more");
+        new ArrayList<>(all.values().stream().limit(MAX_SHOWN).map(LeftOut::toString).toList());
+    if (all.size() > MAX_SHOWN) {
+      shown.add("and " + (all.size() - MAX_SHOWN) + " more");
     }
     return shown;
   }
@@ -131,9 +121,12 @@ final class SourceLog {
    * @param lost keys that disappeared all at once and that the nodes keep
    * @param ignored the files that yield no key, with the reasons; may be empty
    */
-  synchronized List<Problem> problems(Supplier<Set<Key>> keys, Set<Key> lost, String ignored) {
+  List<Problem> problems(Supplier<Set<Key>> keys, Set<Key> lost, String ignored) {
     List<Problem> found = new ArrayList<>(0);
     SortedMap<String, LeftOut> wrong = new TreeMap<>(leftOut);
+    Map<String, String> others = new TreeMap<>(problems);
+    // Another thread may have added or resolved an item between the two copies.
+    others.keySet().removeIf(name -> wrong.containsKey(name) || leftOut.containsKey(name));
     wrong.values().removeIf(one -> !one.isProblem());
     if (!wrong.isEmpty()) {
       boolean isAll = wrong.keySet().containsAll(keys.get().stream().map(Key::toString).toList());
@@ -144,8 +137,6 @@ final class SourceLog {
                   ProblemCode.SOURCE_PARTLY_PUBLISHED, source + " is only partly published");
       found.add(problem.because(LeftOut.describe(wrong.values(), MAX_SHOWN)));
     }
-    Map<String, String> others = new TreeMap<>(problems);
-    others.keySet().removeAll(leftOut.keySet());
     String empty = others.remove(EMPTY);
     if (!lost.isEmpty()) {
       found.add(

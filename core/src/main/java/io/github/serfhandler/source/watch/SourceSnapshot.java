@@ -1,5 +1,6 @@
 package io.github.serfhandler.source.watch;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.files.Checksum;
@@ -25,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last known keys of a source, with what is known about their values. The keys are persisted,
- * so that deletions are detected after a restart. Thread-safe.
+ * so that deletions are detected after a restart.
+ *
+ * <p>Only the executor of the {@link SourceWatcher} changes and saves a snapshot. Any thread may
+ * read it, and call {@link #forgetRetained}.
  *
  * <p>Adding or deleting a key rewrites only a small changes file. The main file with all keys is
  * rewritten after {@value #MAX_CHANGES} changes.
@@ -49,8 +53,11 @@ final class SourceSnapshot {
   /** Missing keys that the nodes keep; none of them is in {@link #values}. */
   private final Set<Key> retained = ConcurrentHashMap.newKeySet();
 
+  /** The retained keys in the main file. */
+  private Set<Key> savedRetained = Set.of();
+
   /** The last listing, with its revision advanced to the newest change since. */
-  private SourceListing last = SourceListing.INCOMPLETE;
+  private volatile SourceListing last = SourceListing.INCOMPLETE;
 
   /** Keys that were added or removed since the main file was written. */
   private final Set<Key> changes = new HashSet<>();
@@ -81,7 +88,7 @@ final class SourceSnapshot {
    * @return why the file cannot be used, in which case deletions since it was saved go undetected;
    *     otherwise empty
    */
-  synchronized Optional<String> load() {
+  Optional<String> load() {
     Path reading = file;
     try {
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
@@ -96,6 +103,7 @@ final class SourceSnapshot {
           for (JsonValue name : object.required("retained").asArray()) {
             retained.add(Key.parse(name.asText()));
           }
+          savedRetained = retained();
           long revision = object.required("revision").asLong();
           last = new SourceListing(object.required("lineage").asText(), revision, true);
           generation = Json.number(object, "generation");
@@ -154,12 +162,16 @@ final class SourceSnapshot {
    *
    * @throws StoreException if a file cannot be written
    */
-  synchronized void save() {
+  void save() {
+    if (!retained.equals(savedRetained)) {
+      markFileStale();
+    }
     if (!isChanged) {
       return;
     }
     if (isFileStale || changes.size() > MAX_CHANGES) {
       generation = Math.max(generation + 1, System.currentTimeMillis());
+      savedRetained = retained();
       JsonObject all =
           JsonObject.builder()
               .put("source", source)
@@ -167,7 +179,7 @@ final class SourceSnapshot {
               .put("lineage", last.store())
               .put("revision", last.revision())
               .put("keys", names(values.keySet()))
-              .put("retained", names(retained))
+              .put("retained", names(savedRetained))
               .build();
       write(file, all);
       changes.clear();
@@ -200,7 +212,7 @@ final class SourceSnapshot {
   }
 
   /** Returns whether the source has ever been listed completely. */
-  synchronized boolean isListed() {
+  boolean isListed() {
     return last.complete();
   }
 
@@ -208,13 +220,13 @@ final class SourceSnapshot {
    * Returns whether a listing comes from a different data store than the last one, or has a lower
    * revision.
    */
-  synchronized boolean isDifferentStore(SourceListing listing) {
+  boolean isDifferentStore(SourceListing listing) {
     boolean isSame = last.store().equals(ANY_STORE) || last.store().equals(listing.store());
     return last.complete() && !(isSame && listing.revision() >= last.revision());
   }
 
   /** Records a complete listing. */
-  synchronized void listed(SourceListing listing) {
+  void listed(SourceListing listing) {
     if (!last.complete() || !listing.store().equals(last.store())) {
       markFileStale();
     }
@@ -222,13 +234,13 @@ final class SourceSnapshot {
   }
 
   /** Records the revision of a change after the listing. */
-  synchronized void reached(long revision) {
+  void reached(long revision) {
     if (revision > last.revision()) {
       last = new SourceListing(last.store(), revision, last.complete());
     }
   }
 
-  synchronized long revision() {
+  long revision() {
     return last.revision();
   }
 
@@ -250,7 +262,7 @@ final class SourceSnapshot {
     return values.size() < maxKeys || values.containsKey(key);
   }
 
-  synchronized void put(Key key, SourceValue value) {
+  void put(Key key, SourceValue value) {
     if (values.put(key, value) == null) {
       changed(key);
     }
@@ -258,13 +270,13 @@ final class SourceSnapshot {
   }
 
   /** Adds a key whose value is unknown, unless it is known already. */
-  synchronized void addIfMissing(Key key) {
+  void addIfMissing(Key key) {
     if (!values.containsKey(key)) {
       put(key, SourceValue.UNKNOWN);
     }
   }
 
-  synchronized void remove(Key key) {
+  void remove(Key key) {
     if (values.remove(key) != null) {
       changed(key);
     }
@@ -272,16 +284,15 @@ final class SourceSnapshot {
   }
 
   /** Records that the nodes keep a missing key, until the source has it again. */
-  synchronized void retain(Key key) {
+  void retain(Key key) {
     remove(key);
     retained.add(key);
-    markFileStale();
   }
 
-  private void forgetRetained(Key key) {
-    if (retained.remove(key)) {
-      markFileStale();
-    }
+  /** Forgets that the nodes keep a key, and returns whether they did. */
+  @CanIgnoreReturnValue
+  boolean forgetRetained(Key key) {
+    return retained.remove(key);
   }
 
   private void changed(Key key) {
@@ -292,10 +303,6 @@ final class SourceSnapshot {
   private void markFileStale() {
     isFileStale = true;
     isChanged = true;
-  }
-
-  boolean isRetained(Key key) {
-    return retained.contains(key);
   }
 
   /** Returns the missing keys that the nodes keep. */

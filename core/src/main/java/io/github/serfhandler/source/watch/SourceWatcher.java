@@ -1,6 +1,6 @@
 package io.github.serfhandler.source.watch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.Entry;
@@ -18,7 +18,9 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.rollout.Rollout.FailureKind;
 import io.github.serfhandler.rollout.RolloutQueue;
 import io.github.serfhandler.schedule.Backoff;
+import io.github.serfhandler.schedule.DaemonThreads;
 import io.github.serfhandler.schedule.Input;
+import io.github.serfhandler.schedule.Loop;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
 import io.github.serfhandler.source.Checkout;
@@ -35,19 +37,28 @@ import io.github.serfhandler.source.watch.SourceComparison.Outcome;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -59,6 +70,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #run} has its own thread, {@link #recheck} is called by the publishing thread, and
  * {@link #changed} may be called by any thread.
+ *
+ * <p>One executor compares and publishes, and is the only writer of the {@link SourceSnapshot}. The
+ * source's thread, the publishing thread and the {@link RolloutQueue} wait for it. The executor
+ * never calls the source, which may hold a lock of its own while it waits; see {@link Reread}.
  */
 final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** Maximum number of changes per listing that are logged above debug level. */
@@ -96,6 +111,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private static final Duration STEP_DELAY = Duration.ofSeconds(1);
   private static final String FOLLOWING = "following";
 
+  /** The stack of a thread that parses the values of a source. */
+  static final long STACK_BYTES = 1024 * 1024;
+
   private final Scheduler scheduler;
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
@@ -132,6 +150,26 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /** The keys whose recheck has waited once for the source's report. Confined to the worker. */
   private final Set<Key> postponed = new HashSet<>();
+
+  /** It has a thread of its own, because workers wait for it and could occupy all shared ones. */
+  private final ThreadPoolExecutor executor =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          1,
+          TimeUnit.MILLISECONDS,
+          new LinkedBlockingQueue<>(),
+          work -> DaemonThreads.create("source-compare", work, STACK_BYTES));
+
+  /**
+   * A read of the source that the decision for an entry needs, and that the feed's thread performs.
+   *
+   * @param round the key's value in {@link #rounds}; if that changes, the result may be outdated
+   */
+  private record Reread(SourceEntry entry, Object round, FutureTask<Optional<SourceEntry>> task) {}
+
+  /** The keys that are being reread, until their next decision. Confined to the executor. */
+  private final Map<Key, Object> rounds = new HashMap<>();
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -223,6 +261,42 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     source.close();
   }
 
+  /** Lets the executor's thread exit whenever it is idle. Work that arrives late still runs. */
+  void releaseThread() {
+    executor.allowCoreThreadTimeOut(true);
+  }
+
+  /** Runs work on the executor, and waits for it. An interrupt is passed on to the work. */
+  private void call(Loop.Message work) throws InterruptedException {
+    Future<Boolean> done =
+        executor.submit(() -> {
+          work.run();
+          return true;
+        });
+    try {
+      boolean unused = result(done, RuntimeException.class);
+    } finally {
+      done.cancel(/* mayInterruptIfRunning= */ true);
+    }
+  }
+
+  /** Waits for a task, and returns its result or throws its exception. */
+  static <T, E extends Exception> T result(Future<T> task, Class<E> failure)
+      throws E, InterruptedException {
+    try {
+      return task.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof InterruptedException interrupted) {
+        throw interrupted;
+      } else if (e.getCause() instanceof Error error) {
+        throw error;
+      } else if (failure.isInstance(e.getCause())) {
+        throw failure.cast(e.getCause());
+      }
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
+  }
+
   /**
    * Lists the source, and then processes its changes until its watch returns.
    *
@@ -291,7 +365,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /**
    * Receives a listing, or the changes after one. A listing is published as one change set for each
-   * product, and so is each call of {@link #found} after it. Confined to the thread of the source.
+   * product, and so is each call of {@link #found} after it. Confined to the thread that creates
+   * it, and to the executor while that thread waits.
    */
   private final class Feed implements SourceFeed, AutoCloseable {
     private final boolean listing;
@@ -337,20 +412,22 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       if (listing) {
         present.addAll(last.keySet());
       } else {
-        last.values().stream()
-            .filter(entry -> !entry.isDeletion())
-            // Add new keys first, so that a rename does not look like a loss of keys.
-            .forEach(entry -> snapshot.addIfMissing(entry.key()));
-        Set<Key> deleted =
-            last.values().stream()
-                .filter(entry -> entry.isDeletion() && snapshot.value(entry.key()) != null)
-                .map(SourceEntry::key)
-                .collect(Collectors.toSet());
-        last.keySet().removeAll(guard.retainLost(deleted));
+        call(() -> {
+          last.values().stream()
+              .filter(entry -> !entry.isDeletion())
+              // Add new keys first, so that a rename does not look like a loss of keys.
+              .forEach(entry -> snapshot.addIfMissing(entry.key()));
+          Set<Key> deleted =
+              last.values().stream()
+                  .filter(entry -> entry.isDeletion() && snapshot.value(entry.key()) != null)
+                  .map(SourceEntry::key)
+                  .collect(Collectors.toSet());
+          last.keySet().removeAll(guard.retainLost(deleted));
+        });
       }
       compareWhenCaughtUp(last.values(), this);
       if (!listing) {
-        publish(this);
+        call(() -> publish(this));
       }
       requestStep();
     }
@@ -360,9 +437,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
           .add(update);
     }
 
-    /** Discards what is not published, as after a failed listing, and compares it again later. */
+    /** Discards the rest on the executor, which may still use this feed after an interrupt. */
     @Override
     public void close() {
+      CompletableFuture.runAsync(this::discard, executor).join();
+    }
+
+    /** Discards what is not published, as after a failed listing, and compares it again later. */
+    private void discard() {
       for (ChangeSet set : sets.values()) {
         set.keys().forEach(SourceWatcher.this::recheckSoon);
         set.close();
@@ -378,13 +460,15 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       if (listing) {
         present.add(key);
       }
-      snapshot.addIfMissing(key);
+      if (snapshot.value(key) == null) {
+        executor.execute(() -> snapshot.addIfMissing(key));
+      }
     }
 
     @Override
     public void unusable(Key key, String reason) {
       present(key);
-      snapshot.put(key, SourceValue.UNKNOWN);
+      CompletableFuture.runAsync(() -> snapshot.put(key, SourceValue.UNKNOWN), executor).join();
       leftOut(key.toString(), reason, true);
     }
 
@@ -435,8 +519,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       log.changes.fire();
     }
     if (listing.complete()) {
-      compareWhenCaughtUp(guard.deletions(listing, feed.present, feed.ignoredFiles), feed);
+      List<SourceEntry> deletions = new ArrayList<>();
+      call(() -> deletions.addAll(guard.deletions(listing, feed.present, feed.ignoredFiles)));
+      compareWhenCaughtUp(deletions, feed);
     }
+    call(() -> publishListing(listing, feed));
+  }
+
+  private void publishListing(SourceListing listing, Feed feed) throws InterruptedException {
     publish(feed);
     if (listing.complete()) {
       Set<String> names = new HashSet<>(feed.skipped);
@@ -444,7 +534,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       log.retain(names::contains);
       snapshot.listed(listing);
     }
-    save();
+    saveNow();
     if (!feed.present.isEmpty()) {
       log.resolved(SourceLog.EMPTY);
     } else if (!isFollowing() || listing.complete()) {
@@ -492,35 +582,63 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /** Adds the entries that differ from the replica to a feed. They must have distinct keys. */
-  private synchronized void compare(Collection<SourceEntry> entries, Feed feed)
+  private void compare(Collection<SourceEntry> entries, Feed feed) throws InterruptedException {
+    if (entries.isEmpty()) {
+      return;
+    }
+    Queue<Reread> rereads = new ArrayDeque<>();
+    call(() -> {
+      for (SourceEntry entry : entries) {
+        compare(entry, null, feed, rereads);
+      }
+    });
+    while (!rereads.isEmpty()) {
+      Reread next = rereads.remove();
+      next.task.run();
+      call(() -> {
+        boolean isCurrent = next.round.equals(rounds.get(next.entry.key()));
+        compare(next.entry, isCurrent ? next.task : null, feed, rereads);
+      });
+    }
+  }
+
+  private void compare(
+      SourceEntry entry,
+      @Nullable Future<Optional<SourceEntry>> current,
+      Feed feed,
+      Queue<Reread> rereads)
       throws InterruptedException {
-    for (SourceEntry entry : entries) {
-      Key key = entry.key();
-      snapshot.reached(entry.revision());
-      rechecks.remove(key);
-      if (!entry.isDeletion() && snapshot.value(key) == null) {
-        // After the first listing, the source is known to have lacked the key.
-        snapshot.put(key, isFollowing() ? SourceValue.DELETED : SourceValue.UNKNOWN);
+    Key key = entry.key();
+    snapshot.reached(entry.revision());
+    rechecks.remove(key);
+    if (!entry.isDeletion() && snapshot.value(key) == null) {
+      // After the first listing, the source is known to have lacked the key.
+      snapshot.put(key, isFollowing() ? SourceValue.DELETED : SourceValue.UNKNOWN);
+    }
+    Decision decision = decide(entry, current, feed);
+    if (decision.outcome() == Outcome.UNREAD) {
+      Object round = rounds.computeIfAbsent(key, any -> new Object());
+      rereads.add(new Reread(entry, round, new FutureTask<>(() -> comparison.reread(key))));
+      return;
+    }
+    rounds.remove(key);
+    applyDecision(key, decision, feed);
+    if (decision.outcome() == Outcome.ROLLING) {
+      feed.rolling.add(decision.update().orElseThrow());
+    } else if (decision
+        .update()
+        .filter(update -> update.isDeletion() && isQueued(key))
+        .isPresent()) {
+      return; // The deletion waits for the rolling update of its change set.
+    } else {
+      decision.update().ifPresent(feed::add);
+      if (decision.outcome() == Outcome.OUTDATED
+          || (decision.isFinal() && !decision.isDecidedElsewhere())) {
+        settings.rollouts().ifPresent(queue -> queue.remove(key));
       }
-      Decision decision = decide(entry, feed);
-      applyDecision(key, decision, feed);
-      if (decision.outcome() == Outcome.ROLLING) {
-        feed.rolling.add(decision.update().orElseThrow());
-      } else if (decision
-          .update()
-          .filter(update -> update.isDeletion() && isQueued(key))
-          .isPresent()) {
-        continue; // The deletion waits for the rolling update of its change set.
-      } else {
-        decision.update().ifPresent(feed::add);
-        if (decision.outcome() == Outcome.OUTDATED
-            || (decision.isFinal() && !decision.isDecidedElsewhere())) {
-          settings.rollouts().ifPresent(queue -> queue.remove(key));
-        }
-      }
-      if (entry.isDeletion() && decision.isFinal()) {
-        feed.deleted.add(key);
-      }
+    }
+    if (entry.isDeletion() && decision.isFinal()) {
+      feed.deleted.add(key);
     }
   }
 
@@ -529,11 +647,11 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /** Publishes the updates of a feed, or queues them for a rolling update, and empties the feed. */
-  private synchronized void publish(Feed feed) throws InterruptedException {
-    try (feed) {
+  private void publish(Feed feed) throws InterruptedException {
+    try {
       // Save new keys before they enter the replica, and remove deleted keys afterwards, so that a
       // crash in between cannot lose a deletion.
-      save();
+      saveNow();
       if (!feed.rolling.isEmpty()) {
         queue(feed);
       }
@@ -547,6 +665,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         snapshot.remove(key);
         log.resolved(key.toString());
       }
+    } finally {
+      feed.discard();
     }
   }
 
@@ -570,7 +690,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     feed.rolling.clear();
   }
 
-  private Decision decide(SourceEntry entry, Feed feed) throws InterruptedException {
+  private Decision decide(
+      SourceEntry entry, @Nullable Future<Optional<SourceEntry>> current, Feed feed)
+      throws InterruptedException {
     // Otherwise the two sources would keep overwriting each other's value.
     for (SourceWatcher other : preferred) {
       if (other.has(entry.key())) {
@@ -595,7 +717,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
     // In a source without revisions, a listed value has just been read, so it is current.
     boolean isRead = feed.listing && entry.revision() == 0 && !entry.isDeletion();
-    return comparison.decide(entry, isRead, feed.listing);
+    return comparison.decide(entry, isRead, feed.listing, current);
   }
 
   /** Returns the watcher whose value applies once this source loses a key. */
@@ -622,7 +744,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     decision.value().ifPresent(value -> record(key, value));
     decision.hints().forEach(log::hint);
     switch (decision.outcome()) {
-      case NOTHING, CHANGED, ROLLING -> {}
+      case NOTHING, CHANGED, ROLLING, UNREAD -> {}
       case UNCHANGED -> {
         count("unchanged");
         log.resolved(name);
@@ -668,7 +790,6 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /** Applies updates to the replica and broadcasts them. Returns the keys that will be retried. */
-  @GuardedBy("this")
   private Set<Key> apply(ChangeSet set, Feed feed) throws InterruptedException {
     Set<Key> pending = new HashSet<>();
     int before = feed.changed;
@@ -704,7 +825,11 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   @Override
-  public synchronized void succeeded(List<Update> updates) throws InterruptedException {
+  public void succeeded(List<Update> updates) throws InterruptedException {
+    call(() -> publishRolledOut(updates));
+  }
+
+  private void publishRolledOut(List<Update> updates) throws InterruptedException {
     Feed feed = new Feed(false);
     for (Update update : updates) {
       if (update.isDeletion()) {
@@ -723,8 +848,11 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   @Override
-  public synchronized void ended(Update update, FailureKind how, String reason) {
-    Key key = update.key();
+  public void ended(Update update, FailureKind how, String reason) throws InterruptedException {
+    call(() -> ended(update.key(), how, reason));
+  }
+
+  private void ended(Key key, FailureKind how, String reason) {
     Feed feed = new Feed(false);
     switch (how) {
       case BUSY -> rechecks.after(BUSY_PAUSE, key);
@@ -761,8 +889,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** Schedules another comparison of a key that someone else has changed in the replica. */
   @Override
   public void changed(Key key, Version version, String order) {
-    if (version.deleted() && snapshot.isRetained(key)) {
-      snapshot.remove(key);
+    if (version.deleted() && snapshot.forgetRetained(key)) {
       requestStep();
     }
     SourceValue value = snapshot.value(key);
@@ -800,7 +927,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         }
         recheck(key, feed);
       }
-      publish(feed);
+      call(() -> publish(feed));
     }
     return 0;
   }
@@ -830,8 +957,19 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  /** Saves the keys of the source if they have changed. */
-  void save() {
+  /** Saves the keys of the source if they have changed, without waiting for that. */
+  @CanIgnoreReturnValue
+  CompletableFuture<Boolean> save() {
+    return CompletableFuture.runAsync(this::saveNow, executor)
+        .handle((done, failure) -> {
+          if (failure != null) {
+            log.error("internal error; retrying", failure);
+          }
+          return failure == null;
+        });
+  }
+
+  private void saveNow() {
     try {
       snapshot.save();
       log.resolved("keys");

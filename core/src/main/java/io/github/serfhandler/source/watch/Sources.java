@@ -40,8 +40,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Publishes the configuration from all configured sources. Each source has a thread {@code
- * source-NAME}, and the thread {@code publish} rechecks keys that others have changed. The threads
- * start with the first discovery pass. Thread-safe.
+ * source-NAME} and an executor (see {@link SourceWatcher}), and the thread {@code publish} rechecks
+ * keys that others have changed. The threads start with the first discovery pass. Thread-safe.
  */
 public final class Sources implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -122,7 +122,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
               scheduler, source, snapshot, replica, broadcaster, worker, settings, watchers, log);
       watchers.add(watcher);
       replica.addListener(watcher);
-      Thread thread = DaemonThreads.create("source-" + entry.getKey(), watcher::run, 1024 * 1024);
+      Thread thread =
+          DaemonThreads.create("source-" + entry.getKey(), watcher::run, SourceWatcher.STACK_BYTES);
       threads.add(thread);
     }
   }
@@ -150,7 +151,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       return Math.min(wait, untilStatus);
     }
     nextStatus = scheduler.nanoTime() + STATUS_INTERVAL_NANOS;
-    writeFiles();
+    watchers.forEach(SourceWatcher::save); // A deletion is saved only after it has been published.
+    writeStatus();
     return statusFile.isWritten() ? wait : Math.min(wait, STATUS_INTERVAL_NANOS);
   }
 
@@ -216,8 +218,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     return watchers.stream().map(SourceWatcher::status).toList();
   }
 
-  private void writeFiles() {
-    watchers.forEach(SourceWatcher::save); // A deletion is saved only after it has been published.
+  private void writeStatus() {
     statusFile.writeStatus(
         JsonObject.builder()
             .put("sources", JsonArray.of(statuses().stream().map(SourceStatus::json).toList()))
@@ -272,6 +273,11 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    writeFiles();
+    for (SourceWatcher watcher : watchers) {
+      watcher.releaseThread();
+      var unused =
+          watcher.save().completeOnTimeout(false, GRACE_MILLIS, TimeUnit.MILLISECONDS).join();
+    }
+    writeStatus();
   }
 }

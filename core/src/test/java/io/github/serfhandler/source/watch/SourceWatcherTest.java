@@ -951,6 +951,36 @@ class SourceWatcherTest {
     }
   }
 
+  /** A source whose methods are synchronized would otherwise wait for itself. */
+  @Test
+  void readsASourceOnTheThreadThatListsIt() throws Exception {
+    store.put("shop/a", "{}");
+    List<Thread> readers = new ArrayList<>();
+    store.duringRead = () -> readers.add(Thread.currentThread());
+    try (WatchingNode node = node()) {
+      node.receive("shop/a", 1000, "{\"by\":\"hand\"}");
+      node.list();
+      assertThat(node.content("shop/a")).isEqualTo("{}");
+      assertThat(readers).containsExactly(Thread.currentThread());
+    }
+  }
+
+  @Test
+  void aSlowReadDoesNotOverwriteANewerValue() throws Exception {
+    store.put("shop/a", "{\"v\":1}");
+    try (WatchingNode node = node()) {
+      node.receive("shop/a", 1000, "{\"by\":\"hand\"}");
+      store.duringRead =
+          () -> {
+            store.duringRead = () -> {};
+            node.report(store.put("shop/a", "{\"v\":2}"));
+          };
+      node.list();
+      assertThat(node.content("shop/a")).isEqualTo("{\"v\":2}");
+      assertThat(node.version("shop/a")).isEqualTo(1001);
+    }
+  }
+
   @Test
   void comparesAKeyAgainAfterAnInternalError() throws Exception {
     store.put("shop/a", "{}");

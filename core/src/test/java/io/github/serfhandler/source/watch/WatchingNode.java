@@ -48,6 +48,8 @@ final class WatchingNode implements AutoCloseable {
   private final Optional<RolloutQueue> rollouts;
   private final BiFunction<ConfigSource, List<SourceWatcher>, SourceWatcher> opener;
 
+  private final List<SourceWatcher> watchers = new ArrayList<>();
+
   /** The keys that were sent. */
   final List<Key> sent = new ArrayList<>();
 
@@ -161,6 +163,7 @@ final class WatchingNode implements AutoCloseable {
                   preferred,
                   log);
           replica.addListener(opened);
+          watchers.add(opened);
           return opened;
         };
     follower = opener.apply(source, List.of());
@@ -264,6 +267,7 @@ final class WatchingNode implements AutoCloseable {
 
   @Override
   public void close() {
+    watchers.forEach(SourceWatcher::releaseThread);
     client.close();
   }
 }
