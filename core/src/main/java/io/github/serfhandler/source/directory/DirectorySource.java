@@ -1,6 +1,5 @@
 package io.github.serfhandler.source.directory;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ChangeSet;
@@ -22,12 +21,14 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -84,12 +85,11 @@ public final class DirectorySource implements ConfigSource {
   /** The commit that was checked out at the last listing. */
   private String commit = "";
 
-  /** The checkout from which {@link #commitTime} was last derived. */
-  @GuardedBy("this")
-  private GitCheckout.State timed = GitCheckout.NONE;
+  /** A value of {@link #commitTime}, and the checkout from which it was derived. */
+  private record Timed(GitCheckout.State checkout, long time) {}
 
-  @GuardedBy("this")
-  private long commitTime;
+  private final AtomicReference<Timed> timed =
+      new AtomicReference<>(new Timed(GitCheckout.NONE, 0));
 
   /** The last commit whose files were all reported. */
   private String reportedCommit = "";
@@ -311,21 +311,28 @@ public final class DirectorySource implements ConfigSource {
     return holds;
   }
 
-  private synchronized GitCheckout.State inspect() throws InterruptedException {
+  private GitCheckout.State inspect() throws InterruptedException {
+    Timed last = timed();
     GitCheckout.State now = git.inspect();
-    if (now.time() != timed.time() || !now.shown().commit().equals(timed.shown().commit())) {
-      commitTime = now.time() == 0 ? 0 : Math.max(commitTime + 1, now.time());
-      timed = now;
+    if (now.time() == last.checkout.time()
+        && now.shown().commit().equals(last.checkout.shown().commit())) {
+      return now;
     }
-    return now;
+    long time = now.time() == 0 ? 0 : Math.max(last.time + 1, now.time());
+    // Another thread may have seen a later commit meanwhile.
+    return timed.compareAndSet(last, new Timed(now, time)) ? now : inspect();
+  }
+
+  private Timed timed() {
+    return Objects.requireNonNull(timed.get());
   }
 
   /**
    * Returns the time of the commit that is checked out, in seconds since 1970; 0 outside a
    * checkout. A switch to an older commit is deliberate, and advances the time too.
    */
-  public synchronized long commitTime() {
-    return commitTime;
+  public long commitTime() {
+    return timed().time;
   }
 
   /** A file has the time of its pull, which says nothing if the pulled commit is old. */
