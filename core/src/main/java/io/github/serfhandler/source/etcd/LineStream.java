@@ -1,21 +1,21 @@
 package io.github.serfhandler.source.etcd;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Reads the body of an HTTP response line by line, with a maximum line length and a timeout.
@@ -28,26 +28,23 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
   /** Number of buffered bytes at which no more data is requested. */
   static final int MAX_WAITING = 256 * 1024;
 
-  private final int maxLine;
+  /** Follows the last line. No line is empty. */
+  private static final byte[] END = {};
 
-  @GuardedBy("this")
-  private final Queue<byte[]> lines = new ArrayDeque<>();
+  private final int maxLine;
+  private final BlockingQueue<byte[]> lines = new LinkedBlockingQueue<>();
 
   /** Total bytes in {@link #lines}. */
-  @GuardedBy("this")
-  private int waiting;
+  private final AtomicInteger waiting = new AtomicInteger();
 
-  @GuardedBy("this")
+  private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+  private final CompletableFuture<IOException> end = new CompletableFuture<>();
+
+  /** Whether the subscription has delivered all data that was requested. */
+  private final AtomicBoolean isIdle = new AtomicBoolean();
+
+  /** Confined to the methods of the subscriber, which the HTTP client calls one at a time. */
   private ByteArrayOutputStream line = new ByteArrayOutputStream();
-
-  @GuardedBy("this")
-  private Flow.@Nullable Subscription subscription;
-
-  @GuardedBy("this")
-  private boolean requested;
-
-  @GuardedBy("this")
-  private @Nullable IOException end;
 
   LineStream(int maxLine) {
     this.maxLine = maxLine;
@@ -59,19 +56,17 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
   }
 
   @Override
-  public synchronized void onSubscribe(Flow.Subscription given) {
-    subscription = given;
-    if (end != null) {
-      given.cancel();
-    }
+  public void onSubscribe(Flow.Subscription given) {
+    subscription.complete(given);
+    var unused = end.thenRun(given::cancel);
+    isIdle.set(true);
     request();
   }
 
   @Override
-  public synchronized void onNext(List<ByteBuffer> buffers) {
-    requested = false;
+  public void onNext(List<ByteBuffer> buffers) {
     for (ByteBuffer buffer : buffers) {
-      while (buffer.hasRemaining() && end == null) {
+      while (buffer.hasRemaining() && !end.isDone()) {
         byte next = buffer.get();
         if (next == '\n') {
           endLine();
@@ -82,24 +77,21 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
         }
       }
     }
-    notifyAll();
+    isIdle.set(true);
     request();
   }
 
   /** Requests more data, if there is room for it. */
-  @GuardedBy("this")
   private void request() {
-    if (subscription != null && !requested && end == null && waiting < MAX_WAITING) {
-      requested = true;
-      subscription.request(1); // May call onNext before it returns.
+    if (!end.isDone() && waiting.get() < MAX_WAITING && isIdle.getAndSet(false)) {
+      subscription.join().request(1); // May call onNext before it returns.
     }
   }
 
-  @GuardedBy("this")
   private void endLine() {
     if (line.size() > 0) {
+      waiting.addAndGet(line.size());
       lines.add(line.toByteArray());
-      waiting += line.size();
       line = new ByteArrayOutputStream();
     }
   }
@@ -110,7 +102,7 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
   }
 
   @Override
-  public synchronized void onComplete() {
+  public void onComplete() {
     endLine();
     finish(new EOFException());
   }
@@ -120,14 +112,10 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
     finish(new EOFException());
   }
 
-  private synchronized void finish(IOException reason) {
-    if (end == null) {
-      end = reason;
-      if (subscription != null) {
-        subscription.cancel();
-      }
+  private void finish(IOException reason) {
+    if (end.complete(reason)) {
+      lines.add(END);
     }
-    notifyAll();
   }
 
   /**
@@ -137,26 +125,22 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
    * @throws EOFException at the end
    * @throws IOException if the connection failed or the line is too long
    */
-  synchronized Optional<byte[]> next(Duration timeout) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    while (lines.isEmpty()) {
-      if (end != null) {
-        throw end;
-      }
-      long left = deadline - System.nanoTime();
-      if (left <= 0) {
-        return Optional.empty();
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+  Optional<byte[]> next(Duration timeout) throws IOException, InterruptedException {
+    byte[] next = lines.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    if (next == null) {
+      return Optional.empty();
+    } else if (next.length == 0) {
+      lines.add(END); // Further calls fail too.
+      throw end.join();
     }
-    byte[] next = lines.remove();
-    waiting -= next.length;
+    waiting.addAndGet(-next.length);
     request();
     return Optional.of(next);
   }
 
   /** Returns whether a line is available without waiting. */
-  synchronized boolean isReady() {
-    return !lines.isEmpty();
+  boolean isReady() {
+    byte[] next = lines.peek();
+    return next != null && next.length > 0;
   }
 }
