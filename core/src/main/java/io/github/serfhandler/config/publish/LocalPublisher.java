@@ -15,19 +15,20 @@ import io.github.serfhandler.json.JsonObject;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
  * Publishes new versions of keys from this node: validates and stores a version locally, and then
- * sends it to the other nodes. Thread-safe.
+ * sends it to the other nodes. Thread-safe, but writes should come from one thread, such as that of
+ * the HTTP API: of two concurrent writes of a key, one is repeated or fails.
  *
  * <p>It does not query other nodes, so callers first wait for {@link #caughtUp} and {@link
  * #awaitBacklogs}. If another node changes the key concurrently, all nodes choose the same winner;
@@ -43,7 +44,7 @@ public final class LocalPublisher {
   private final List<Backlog> backlogs;
 
   /** Keys whose last write failed, so that their files may show a version that is not durable. */
-  private final Set<Key> uncertain = new HashSet<>();
+  private final Set<Key> uncertain = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a publisher.
@@ -74,7 +75,7 @@ public final class LocalPublisher {
    * @throws TooLongException if the update fits into no message
    * @throws io.github.serfhandler.files.StoreException if a file cannot be written
    */
-  public synchronized boolean publish(
+  public boolean publish(
       Key key, Optional<JsonObject> content, Predicate<Optional<Version>> condition, String origin)
       throws InterruptedException {
     requireStored(key.product());
@@ -141,7 +142,7 @@ public final class LocalPublisher {
    * Deletes keys, in one change set for each product. Throws the same exceptions as {@link
    * #publish}; if the nodes would not accept one deletion, no key is deleted.
    */
-  public synchronized void delete(List<Key> keys, String origin) throws InterruptedException {
+  public void delete(List<Key> keys, String origin) throws InterruptedException {
     Map<String, List<Update>> products = new TreeMap<>();
     for (Key key : keys) {
       requireStored(key.product());
