@@ -16,7 +16,6 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.sync.ConfigSync;
 import io.github.serfhandler.config.sync.PeerException;
-import io.github.serfhandler.config.sync.SignatureExchange;
 import io.github.serfhandler.config.sync.SyncSettings;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.gossip.PeerMessages;
@@ -61,14 +60,9 @@ final class ConfigModule implements AgentModule {
     boolean isSynchronized =
         settings.value(SettingsTable.CONFIG_SYNC) && receivesConfiguration(proxy, Context::warn);
     sync = isSynchronized ? Optional.of(openSync(peers)) : Optional.empty();
-    sync.ifPresent(running ->
-        Factories.peerSecret(settings)
-            .ifPresent(secret ->
-                running.route(
-                    SignatureExchange.PATH,
-                    SignatureExchange.MAX_REQUEST_BYTES,
-                    SignatureExchange.route(
-                        secret, replica, ownPublicKey(), replica::knowsProducts))));
+    if (sync.isPresent() && Factories.peerSecret(settings).isPresent()) {
+      sync.get().serveSignatures(ownPublicKey());
+    }
   }
 
   /** Returns the trusted key with which this daemon signs, if any. */

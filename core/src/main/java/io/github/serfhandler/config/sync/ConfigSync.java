@@ -21,6 +21,7 @@ import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeyChange;
 import io.github.serfhandler.config.LocalReplica;
+import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -197,7 +198,15 @@ public final class ConfigSync
         secret == null || settings.listen().isEmpty()
             ? null
             : new PeerServer(
-                scheduler, port, settings.listen().get(), secret, replica, index, keys, log);
+                scheduler,
+                scheduler.loop(Activity.CONFIG_SYNC, log),
+                port,
+                settings.listen().get(),
+                secret,
+                replica,
+                index,
+                keys,
+                log);
     this.network = new Network(settings.limits());
     int payload = settings.limits().roomInEvent(ConfigEvent.DIGEST.wireName());
     this.antiEntropy =
@@ -231,6 +240,17 @@ public final class ConfigSync
   public void route(String path, int maxBytes, PeerRoute route) {
     if (server != null) {
       server.route(path, maxBytes, route);
+    }
+  }
+
+  /**
+   * Serves the {@link SignatureExchange} on the peer port, if this node has one.
+   *
+   * @param signer the trusted key with which this daemon signs
+   */
+  public void serveSignatures(Optional<PublicKey> signer) {
+    if (server != null) {
+      server.routeSignatures(SignatureExchange.responder(replica, signer, replica::knowsProducts));
     }
   }
 

@@ -3,7 +3,6 @@ package io.github.serfhandler.config.sync;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.ChangeSet;
 import io.github.serfhandler.config.ChangeSetId;
@@ -22,7 +21,9 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.json.internal.Json;
+import io.github.serfhandler.schedule.Loop;
 import io.github.serfhandler.schedule.Scheduler;
+import io.github.serfhandler.schedule.WorkerThread;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -37,12 +38,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The peer port: sends the configuration of this node to nodes with the same secret. Thread-safe.
  * {@link PeerClient} describes the messages.
+ *
+ * <p>A loop builds the responses one at a time, because each can need several MiB of memory. The
+ * threads of the HTTP server authenticate the requests, and wait for that loop.
  */
 final class PeerServer implements AutoCloseable {
   /**
@@ -55,8 +62,10 @@ final class PeerServer implements AutoCloseable {
   private static final int MAX_KEYS = 1000;
   private static final int MAX_LOGGED_CLIENTS = 64;
   private static final Duration REPORT_INTERVAL = Duration.ofMinutes(5);
+  private static final String SHUTTING_DOWN = "the peer is shutting down";
 
   private final Scheduler scheduler;
+  private final Loop loop;
   private final MessageCipher cipher;
   private final MessageCipher legacyCipher;
   private final LocalReplica replica;
@@ -70,23 +79,23 @@ final class PeerServer implements AutoCloseable {
 
   private final Set<InetAddress> rejectedClients = ConcurrentHashMap.newKeySet();
 
-  @GuardedBy("this")
+  // Confined to the loop.
   private String lastProblem = "";
-
-  @GuardedBy("this")
   private long nextReport;
 
   /** The last page of a change set that was sent, because all nodes request the same one. */
-  private volatile SoftReference<@Nullable Page> lastPage = new SoftReference<>(null);
+  private SoftReference<@Nullable Page> lastPage = new SoftReference<>(null);
 
   /**
    * Opens the port.
    *
+   * @param loop builds the responses; started and closed by this object
    * @param index selects what is sent
    * @throws PeerException if it cannot listen at this address
    */
   PeerServer(
       Scheduler scheduler,
+      Loop loop,
       PeerPort port,
       InetSocketAddress address,
       PeerSecret secret,
@@ -95,6 +104,7 @@ final class PeerServer implements AutoCloseable {
       CurrentKeys current,
       Logger log) {
     this.scheduler = scheduler;
+    this.loop = loop;
     this.nextReport = scheduler.nanoTime();
     this.cipher = new MessageCipher(secret);
     this.legacyCipher = LegacyPeerFormat.cipher(secret);
@@ -121,6 +131,7 @@ final class PeerServer implements AutoCloseable {
               .formatted(PeerClient.text(address), e.getMessage()),
           e);
     }
+    loop.start(() -> WorkerThread.NEVER);
     route(PeerClient.PATH, MAX_REQUEST_BYTES, this::answer);
   }
 
@@ -132,6 +143,15 @@ final class PeerServer implements AutoCloseable {
   /** Adds a route. A request that is not authentic gets an empty response with status 403. */
   void route(String path, int maxBytes, PeerRoute route) {
     http.route("POST", path, maxBytes, request -> respond(request, route).now());
+  }
+
+  /** Adds the route for a {@link SignatureExchange#responder}. */
+  void routeSignatures(UnaryOperator<byte[]> signatures) {
+    route(
+        SignatureExchange.PATH,
+        SignatureExchange.MAX_REQUEST_BYTES,
+        (request, client) ->
+            cipher.answer(request, in -> onLoop(() -> signatures.apply(in), PeerServer::error)));
   }
 
   private ServerResponse respond(ServerRequest request, PeerRoute route) {
@@ -154,11 +174,26 @@ final class PeerServer implements AutoCloseable {
   }
 
   private byte @Nullable [] answer(byte[] request, InetAddress client) {
-    byte[] reply = cipher.answer(request, in -> reply(in, this::writeReply, PeerServer::error));
+    byte[] reply = answer(cipher, request, this::writeReply, PeerServer::error);
     return reply != null
         ? reply
-        : legacyCipher.answer(
-            request, in -> reply(in, this::writeLegacyReply, LegacyPeerFormat::error));
+        : answer(legacyCipher, request, this::writeLegacyReply, LegacyPeerFormat::error);
+  }
+
+  private byte @Nullable [] answer(
+      MessageCipher used, byte[] request, ReplyWriter writer, Function<String, byte[]> error) {
+    return used.answer(request, in -> onLoop(() -> reply(in, writer, error), error));
+  }
+
+  private byte[] onLoop(Supplier<byte[]> reply, Function<String, byte[]> error) {
+    try {
+      return loop.call(reply::get);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return error.apply(SHUTTING_DOWN);
+    } catch (RejectedExecutionException e) {
+      return error.apply(SHUTTING_DOWN);
+    }
   }
 
   private void logRejected(InetAddress client) {
@@ -179,13 +214,11 @@ final class PeerServer implements AutoCloseable {
   }
 
   /**
-   * Returns the response to a request. Requests are handled one at a time, because a large content
-   * needs several MiB of memory.
+   * Returns the response to a request.
    *
    * @param error builds the response for an error message
    */
-  private synchronized byte[] reply(
-      byte[] request, ReplyWriter writer, Function<String, byte[]> error) {
+  private byte[] reply(byte[] request, ReplyWriter writer, Function<String, byte[]> error) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       writer.write(JsonValue.parse(request), out);
@@ -197,7 +230,7 @@ final class PeerServer implements AutoCloseable {
       return error.apply("the peer received an invalid request: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return error.apply("the peer is shutting down");
+      return error.apply(SHUTTING_DOWN);
     } catch (RuntimeException e) {
       String problem = String.valueOf(e.getMessage());
       log.log(
@@ -230,7 +263,7 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  private synchronized void reportOlderNode(String product) {
+  private void reportOlderNode(String product) {
     if (scheduler.nanoTime() - nextReport >= 0) {
       nextReport = scheduler.nanoTime() + REPORT_INTERVAL.toNanos();
       log.log(
@@ -368,5 +401,6 @@ final class PeerServer implements AutoCloseable {
   @Override
   public void close() {
     port.release();
+    loop.post(loop::close); // The port may stay open, so the waiting requests get a response.
   }
 }

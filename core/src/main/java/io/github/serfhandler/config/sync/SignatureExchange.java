@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Reads and replaces the {@link StoredSignatures} of a node over its peer port. Thread-safe.
@@ -128,30 +129,20 @@ public final class SignatureExchange {
   }
 
   /**
-   * Returns the server's side.
+   * Returns the server's side, which maps a decrypted request to its response.
    *
    * @param signer the trusted key with which this daemon signs
    * @param isReady whether the replica knows its products; until then, it would list nothing
    */
-  public static PeerRoute route(
-      PeerSecret secret,
-      LocalReplica replica,
-      Optional<PublicKey> signer,
-      BooleanSupplier isReady) {
-    MessageCipher cipher = new MessageCipher(secret);
-    Object responding = new Object();
-    return (request, client) ->
-        cipher.answer(
-            request,
-            content -> {
-              synchronized (responding) { // A page can need several MiB of memory.
-                JsonObject.Builder reply =
-                    isReady.getAsBoolean()
-                        ? respond(content, replica, signer)
-                        : JsonObject.builder().put("error", "serf-handler is starting");
-                return reply.build().line();
-              }
-            });
+  static UnaryOperator<byte[]> responder(
+      LocalReplica replica, Optional<PublicKey> signer, BooleanSupplier isReady) {
+    return content -> {
+      JsonObject.Builder reply =
+          isReady.getAsBoolean()
+              ? respond(content, replica, signer)
+              : JsonObject.builder().put("error", "serf-handler is starting");
+      return reply.build().line();
+    };
   }
 
   private static JsonObject.Builder respond(

@@ -17,6 +17,7 @@ import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.ShopNode;
 import java.io.IOException;
@@ -151,6 +152,7 @@ class EarlierMessagesTest {
     try (PeerServer server =
         new PeerServer(
             Scheduler.SYSTEM,
+            Scheduler.SYSTEM.loop(Activity.CONFIG_SYNC, peer.log),
             new PeerPort(new SocketStore()),
             any,
             SECRET,

@@ -15,6 +15,7 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
@@ -115,6 +116,7 @@ class FrozenPeerMessagesTest {
     try (PeerServer server =
             new PeerServer(
                 Scheduler.SYSTEM,
+                Scheduler.SYSTEM.loop(Activity.CONFIG_SYNC, node.log),
                 new PeerPort(new SocketStore()),
                 ANY_PORT,
                 SECRET,

@@ -11,11 +11,11 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,14 +58,14 @@ class FrozenSignedMessagesTest {
     PeerNode node = new PeerNode(temp, UpdateValidator.ACCEPT_ALL, Trust.of(keys));
     node.replica.share(Set.of("shop"));
     node.store(update("port"));
-    PeerRoute route = SignatureExchange.route(SECRET, node.replica, newKey, () -> true);
+    UnaryOperator<byte[]> responder = SignatureExchange.responder(node.replica, newKey, () -> true);
     MessageCipher cipher = new MessageCipher(SECRET);
 
     List<Message> frozen = release.all("signed/peer_port", "request", "response");
     for (int i = 0; i < frozen.size(); i += 2) {
       if (frozen.get(i).text().startsWith("POST " + SignatureExchange.PATH)) {
         byte[] request = frozen.get(i).httpBody();
-        byte[] response = requireNonNull(route.respond(request, InetAddress.getLoopbackAddress()));
+        byte[] response = requireNonNull(cipher.answer(request, responder));
         assertThat(cipher.openReply(response, request))
             .isNotNull()
             .isEqualTo(cipher.openReply(frozen.get(i + 1).httpBody(), request));

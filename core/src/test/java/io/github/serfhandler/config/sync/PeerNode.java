@@ -12,6 +12,7 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.exec.SocketStore;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.testing.RecordingLog;
 import java.net.InetAddress;
@@ -77,6 +78,7 @@ final class PeerNode {
     PeerServer server =
         new PeerServer(
             Scheduler.SYSTEM,
+            Scheduler.SYSTEM.loop(Activity.CONFIG_SYNC, log),
             new PeerPort(new SocketStore()),
             any,
             SECRET,

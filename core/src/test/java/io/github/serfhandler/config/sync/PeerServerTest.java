@@ -11,6 +11,7 @@ import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
 import io.github.serfhandler.exec.SocketStore;
+import io.github.serfhandler.schedule.Activity;
 import io.github.serfhandler.schedule.Scheduler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -164,6 +165,7 @@ class PeerServerTest {
     assertThatThrownBy(() ->
             new PeerServer(
                 Scheduler.SYSTEM,
+                Scheduler.SYSTEM.loop(Activity.CONFIG_SYNC, node.log),
                 new PeerPort(new SocketStore()),
                 address,
                 PeerNode.SECRET,

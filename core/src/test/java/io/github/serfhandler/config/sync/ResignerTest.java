@@ -46,11 +46,9 @@ class ResignerTest {
     PeerNode node = new PeerNode(temp.resolve(name), UpdateValidator.ACCEPT_ALL, trust);
     node.store(updates);
     PeerServer server = node.serve();
-    server.route(
-        SignatureExchange.PATH,
-        SignatureExchange.MAX_REQUEST_BYTES,
-        SignatureExchange.route(
-            PeerNode.SECRET, node.replica, Optional.empty(), () -> !name.equals("starting")));
+    server.routeSignatures(
+        SignatureExchange.responder(
+            node.replica, Optional.empty(), () -> !name.equals("starting")));
     servers.add(server);
     ports.put(name, server.address());
     return node;
