@@ -54,6 +54,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
 
   private final List<RuleCommand> commands = new ArrayList<>();
   private final Path confDir;
+  private final DeferredLog fileLog;
   private final StateFile pendingFile;
   private final StateFile statusFile;
   private final StateFile noticedFile;
@@ -70,8 +71,9 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
   /** Creates the commands and restores the pending changes that an earlier process left behind. */
   public ChangeCommands(List<Rule> rules, FileStore store, Path confDir, System.Logger log) {
     this.confDir = confDir;
-    this.pendingFile = new StateFile(store, confDir, "pending-commands.json", log);
-    this.statusFile = new StateFile(store, confDir, STATUS_FILE, log);
+    this.fileLog = new DeferredLog(log);
+    this.pendingFile = new StateFile(store, confDir, "pending-commands.json", fileLog);
+    this.statusFile = new StateFile(store, confDir, STATUS_FILE, fileLog);
     Map<Program, RuleCommand> byProgram = new LinkedHashMap<>();
     Set<String> names = ConcurrentHashMap.newKeySet();
     for (Rule rule : rules) {
@@ -87,7 +89,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
       }
     }
     commands.addAll(byProgram.values());
-    this.noticedFile = new StateFile(store, confDir, "noticed-keys.json", log);
+    this.noticedFile = new StateFile(store, confDir, "noticed-keys.json", fileLog);
     this.noticed =
         new NoticedKeys(
             rules.stream().filter(rule -> rule.run().isPresent()).map(Rule::match).toList(),
@@ -103,6 +105,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
               });
       writeStatus();
     }
+    fileLog.flush();
   }
 
   /** Returns the distinct commands. */
@@ -163,7 +166,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
         });
     changedTogether(missed);
     noticed.found(product, keys);
-    save();
+    save(/* withStatus= */ false);
   }
 
   /** Records a new version with unchanged content. No command runs. */
@@ -201,13 +204,14 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
   @Override
   public void close() {
     if (!commands.isEmpty()) {
-      save();
+      save(/* withStatus= */ false);
       statusFile.remove();
+      fileLog.flush();
     }
   }
 
   /** Writes the list of failing commands to the status file. */
-  private synchronized void writeStatus() {
+  private void writeStatus() {
     List<JsonObject> failing = new ArrayList<>();
     for (RuleCommand command : commands) {
       if (!command.failure.isEmpty()) {
@@ -230,14 +234,24 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
     for (JsonValue change : changes.asArray()) {
       for (RuleCommand command : commands) {
         if (exists ? command.rules.containsKey(name) : command.matches(key(change.asObject()))) {
-          command.add(change.asObject());
+          command.addAll(List.of(change.asObject()));
         }
       }
     }
   }
 
+  private void save(boolean withStatus) {
+    synchronized (this) { // An older state must not overwrite a newer one.
+      if (withStatus) {
+        writeStatus();
+      }
+      writePending();
+    }
+    fileLog.flush();
+  }
+
   /** Writes the pending changes by rule, or removes the file if there are none. */
-  private synchronized void save() {
+  private void writePending() {
     String keys = noticed.text(); // These must not get ahead of the pending changes.
     JsonObject.Builder all = JsonObject.builder();
     for (RuleCommand command : commands) {
@@ -344,16 +358,14 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
     }
 
     synchronized void addAll(List<JsonObject> changes) {
-      changes.forEach(this::add);
-    }
-
-    synchronized void add(JsonObject change) {
-      String key = key(change).toString();
-      pending.remove(key); // Remove the key first, so that it becomes the newest entry.
-      pending.put(key, change);
-      if (pending.size() > MAX_KEYS) {
-        pending.remove(pending.keySet().iterator().next());
-        dropped = true;
+      for (JsonObject change : changes) {
+        String key = key(change).toString();
+        pending.remove(key); // Remove the key first, so that it becomes the newest entry.
+        pending.put(key, change);
+        if (pending.size() > MAX_KEYS) {
+          pending.remove(pending.keySet().iterator().next());
+          dropped = true;
+        }
       }
     }
 
@@ -403,7 +415,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
 
     @Override
     public Changes pending() {
-      save();
+      save(/* withStatus= */ false);
       synchronized (this) {
         return pending.isEmpty()
             ? Changes.NONE
@@ -431,8 +443,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
       if (why.isEmpty()) {
         forget(handled);
       }
-      writeStatus();
-      save();
+      save(/* withStatus= */ true);
     }
 
     /** Discards the changes that a run has handled. Later changes of the same keys are kept. */
