@@ -23,10 +23,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +77,12 @@ public final class ConfigIndex implements AutoCloseable {
 
   private volatile @Nullable Runnable signal;
 
+  // What this handle has caused under the lock; see notifyOthers.
+  private final Queue<String> notices = new ConcurrentLinkedQueue<>();
+  private final Set<Runnable> signals = ConcurrentHashMap.newKeySet();
+
+  private final KeyRecovery recovery;
+
   /** Creates an empty index; {@link #refresh(Collection)} fills it. */
   public ConfigIndex(ConfigStore store, Clock clock) {
     this(new Data(store.store, clock), new Object(), new Object());
@@ -85,6 +93,7 @@ public final class ConfigIndex implements AutoCloseable {
     this.data = data;
     this.lock = lock;
     this.watcherLock = watcherLock;
+    this.recovery = new KeyRecovery(data.store.recovery(), notices::add);
     data.handles.add(this);
   }
 
@@ -128,13 +137,17 @@ public final class ConfigIndex implements AutoCloseable {
     data.watched.track();
     FileEvents.trackEntries(data.store.files().records());
     try {
-      for (String product : data.products.keySet()) {
+      for (Map.Entry<String, Product> each : data.products.entrySet()) {
+        Product known = each.getValue();
+        known.events.forEach(FileEvents.Changes::track);
         synchronized (lock) {
-          Product known = data.products.get(product);
-          if (known != null) {
-            watch(product, known);
+          if (!known.equals(data.products.get(each.getKey()))) { // It was dropped meanwhile.
+            known.events.forEach(FileEvents.Changes::close);
+          } else if (data.isFollowed()) {
+            watch(each.getKey(), known);
           }
         }
+        notifyOthers();
       }
       Set<String> stored = storedProducts();
       if (!stored.equals(data.stored)) {
@@ -145,12 +158,17 @@ public final class ConfigIndex implements AutoCloseable {
       Reactions.pollIn(RETRY); // The components report the unreadable directory.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      notifyOthers();
     }
   }
 
   private void watch(String product, Product known) throws InterruptedException {
-    known.events.forEach(FileEvents.Changes::track);
     Set<String> names = known.takeChanged();
+    if (known.needsScan) {
+      known.needsScan = false;
+      names = null;
+    }
     // Half of the interval ensures that each run of the safety net counts.
     if (names != null
         && System.nanoTime() - known.comparedAt > Reactions.COMPARISON.toNanos() / 2) {
@@ -186,12 +204,18 @@ public final class ConfigIndex implements AutoCloseable {
     /** Fires when there is a new product to watch, or a failure to retry. */
     final Trigger watched = new Trigger();
 
+    final Runnable watchAgain = watched::fire;
+
     @Nullable WorkerThread watcher;
     volatile Set<String> stored = Set.of();
 
     Data(LocalStore store, Clock clock) {
       this.store = store;
       this.clock = clock;
+    }
+
+    boolean isFollowed() {
+      return handles.stream().anyMatch(user -> user.signal != null);
     }
 
     /** Drops the products that no component needs. */
@@ -234,6 +258,12 @@ public final class ConfigIndex implements AutoCloseable {
 
     /** Whether a write is known whose event may not have arrived yet. */
     boolean isInvalid;
+
+    /**
+     * Whether a component has taken the news that events are missing. Its scan may have ended
+     * before the events were tracked again, so the task scans too.
+     */
+    boolean needsScan;
 
     /** {@link ChangeSetBarrier#state} at the last update; null before the first. */
     @Nullable FileFingerprint lastSet;
@@ -289,39 +319,47 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Refreshes these products, and forgets all others. */
   public Refreshed refresh(Collection<String> products) throws InterruptedException {
-    synchronized (lock) {
-      Set<String> before = wanted;
-      wanted = Set.copyOf(products);
-      for (String product : before) {
-        Product known = data.products.get(product);
-        if (!wants(product) && known != null) {
-          known.keys.forEach((name, state) ->
-              add(new Change(new Key(product, name), Optional.of(state), Optional.empty())));
-        }
+    try {
+      synchronized (lock) {
+        return refreshProducts(products);
       }
-      data.forgetUnwanted();
-      List<String> problems = new ArrayList<>();
-      for (String product : new TreeSet<>(products)) {
-        Product known =
-            data.products.computeIfAbsent(
-                product, unused -> new Product(data.store.files().directories(product)));
-        if (!before.contains(product)) {
-          data.watched.fire();
-          known.keys.forEach((name, state) ->
-              add(new Change(new Key(product, name), Optional.empty(), Optional.of(state))));
-        }
-        refresh(product, known);
-        if (!known.problem.isEmpty()) {
-          problems.add(product + ": " + known.problem);
-        }
-      }
-      List<Change> changes = List.copyOf(unseen.values());
-      rewritten.removeAll(unseen.keySet());
-      Set<Key> others = Set.copyOf(rewritten);
-      unseen.clear();
-      rewritten.clear();
-      return new Refreshed(changes, others, List.copyOf(problems));
+    } finally {
+      notifyOthers();
     }
+  }
+
+  private Refreshed refreshProducts(Collection<String> products) throws InterruptedException {
+    Set<String> before = wanted;
+    wanted = Set.copyOf(products);
+    for (String product : before) {
+      Product known = data.products.get(product);
+      if (!wants(product) && known != null) {
+        known.keys.forEach((name, state) ->
+            add(new Change(new Key(product, name), Optional.of(state), Optional.empty())));
+      }
+    }
+    data.forgetUnwanted();
+    List<String> problems = new ArrayList<>();
+    for (String product : new TreeSet<>(products)) {
+      Product known =
+          data.products.computeIfAbsent(
+              product, unused -> new Product(data.store.files().directories(product)));
+      if (!before.contains(product)) {
+        signals.add(data.watchAgain);
+        known.keys.forEach((name, state) ->
+            add(new Change(new Key(product, name), Optional.empty(), Optional.of(state))));
+      }
+      refresh(product, known);
+      if (!known.problem.isEmpty()) {
+        problems.add(product + ": " + known.problem);
+      }
+    }
+    List<Change> changes = List.copyOf(unseen.values());
+    rewritten.removeAll(unseen.keySet());
+    Set<Key> others = Set.copyOf(rewritten);
+    unseen.clear();
+    rewritten.clear();
+    return new Refreshed(changes, others, List.copyOf(problems));
   }
 
   private void refresh(String product, Product known) throws InterruptedException {
@@ -335,18 +373,24 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Reads the change sets that have been stored, without waiting for their file events. */
   void includeSets(String product) throws InterruptedException {
-    synchronized (lock) {
-      Product known = data.products.get(product);
-      if (known != null && known.lastSet != null) {
-        update(product, known, Set.of());
+    try {
+      synchronized (lock) {
+        Product known = data.products.get(product);
+        if (known != null && known.lastSet != null) {
+          update(product, known, Set.of());
+        }
       }
+    } finally {
+      notifyOthers();
     }
   }
 
   /** Returns all keys that may have changed so far; null if the directories must be scanned. */
   private static @Nullable Set<String> changedKeys(Product known) throws InterruptedException {
     boolean hasEvents = known.readings.size() > SMALL && known.events.get(0).flush();
-    return hasEvents ? known.takeChanged() : null;
+    Set<String> names = hasEvents ? known.takeChanged() : null;
+    known.needsScan |= hasEvents && names == null;
+    return names;
   }
 
   /** Checks some keys of a product, or scans its directories if {@code names} is null. */
@@ -374,7 +418,7 @@ public final class ConfigIndex implements AutoCloseable {
       changes.forEach(this::publish);
     }
     if (!known.problem.equals(before)) {
-      data.watched.fire();
+      signals.add(data.watchAgain);
       data.handles.forEach(this::wake);
     }
   }
@@ -395,7 +439,19 @@ public final class ConfigIndex implements AutoCloseable {
     Reactions.resultChanged();
     Runnable onChange = user.signal;
     if (user != this && onChange != null) {
-      onChange.run();
+      signals.add(onChange);
+    }
+  }
+
+  /** Delivers the notices and signals. Each method that reads keys calls it after the lock. */
+  private void notifyOthers() {
+    for (Runnable next : signals) {
+      if (signals.remove(next)) {
+        next.run();
+      }
+    }
+    for (String next = notices.poll(); next != null; next = notices.poll()) {
+      data.store.notice(next);
     }
   }
 
@@ -428,7 +484,7 @@ public final class ConfigIndex implements AutoCloseable {
       data.forgetUnwanted();
     }
     synchronized (watcherLock) {
-      if (data.watcher != null && data.handles.stream().allMatch(user -> user.signal == null)) {
+      if (data.watcher != null && !data.isFollowed()) {
         data.watcher.close();
         data.watcher = null;
       }
@@ -449,7 +505,7 @@ public final class ConfigIndex implements AutoCloseable {
       retain(product, known, names, changes);
       // Check before reading the keys: an earlier release may have stored any number of them.
       int others = data.products.values().stream().mapToInt(each -> each.keys.size()).sum();
-      data.store.limit().checkMemory(others - known.keys.size() + names.size());
+      data.store.limit().checkMemory(others - known.keys.size() + names.size(), notices::add);
     }
     int rounds = rounds(names.size());
     int round = known.round++ % rounds;
@@ -514,30 +570,36 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Reads one key again. The next refresh reports its change, or the failure to read it. */
   public void reread(Key key) throws InterruptedException {
-    synchronized (lock) {
-      try {
-        refresh(key).ifPresent(this::add);
-      } catch (RejectedException | StoreException e) {
-        invalidate();
-      }
+    try {
+      var unused = refresh(key, /* takesChange= */ false);
+    } catch (RejectedException | StoreException e) {
+      invalidate();
     }
   }
 
   /** Refreshes one key, for example after an update. */
   public Optional<Change> refresh(Key key) throws InterruptedException {
-    synchronized (lock) {
-      Product known = data.products.get(key.product());
-      if (known == null || !wants(key.product())) {
-        return Optional.empty();
+    return refresh(key, /* takesChange= */ true);
+  }
+
+  private Optional<Change> refresh(Key key, boolean takesChange) throws InterruptedException {
+    try {
+      synchronized (lock) {
+        Product known = data.products.get(key.product());
+        if (known == null || !wants(key.product())) {
+          return Optional.empty();
+        }
+        data.store.files().checkProduct(key.product());
+        List<Change> changes = new ArrayList<>();
+        read(known, key, fingerprints(data.store.files().of(key)), changes);
+        changes.forEach(this::publish);
+        if (!data.store.barrier().state().equals(known.lastSet)) {
+          update(key.product(), known, Set.of());
+        }
+        return Optional.ofNullable(takesChange ? unseen.remove(key) : null);
       }
-      data.store.files().checkProduct(key.product());
-      List<Change> changes = new ArrayList<>();
-      read(known, key, fingerprints(data.store.files().of(key)), changes);
-      changes.forEach(this::publish);
-      if (!data.store.barrier().state().equals(known.lastSet)) {
-        update(key.product(), known, Set.of());
-      }
-      return Optional.ofNullable(unseen.remove(key));
+    } finally {
+      notifyOthers();
     }
   }
 
@@ -546,11 +608,11 @@ public final class ConfigIndex implements AutoCloseable {
     String name = key.name();
     long now = data.clock.millis();
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
-    KeyState state = data.store.recovery().readState(key);
+    KeyState state = recovery.readState(key);
     Drift earlier = before.flatMap(KeyState::drift).orElse(null);
     if ((earlier == Drift.EDITED || earlier == Drift.BROKEN) && state.drift().isEmpty()) {
       // An update restores an edited file before it replaces it, so wait for the update's lock.
-      state = data.store.recovery().repair(key);
+      state = recovery.repair(key);
     }
     // BEHIND and UNREADABLE can resolve without any change to the files themselves.
     Drift drift = state.drift().orElse(null);
@@ -558,7 +620,7 @@ public final class ConfigIndex implements AutoCloseable {
     if (!isFailing) {
       known.failing.remove(name);
     } else if (known.failing.add(name)) {
-      data.watched.fire();
+      signals.add(data.watchAgain);
     }
     Optional<KeyState> current = Optional.empty();
     if (state.newest().isPresent() || state.drift().isPresent()) {
