@@ -139,7 +139,9 @@ public final class ConfigIndex implements AutoCloseable {
     try {
       for (Map.Entry<String, Product> each : data.products.entrySet()) {
         Product known = each.getValue();
+        known.isTracking = true;
         known.events.forEach(FileEvents.Changes::track);
+        known.isTracking = false;
         synchronized (lock) {
           if (!known.equals(data.products.get(each.getKey()))) { // It was dropped meanwhile.
             known.events.forEach(FileEvents.Changes::close);
@@ -259,10 +261,10 @@ public final class ConfigIndex implements AutoCloseable {
     /** Whether a write is known whose event may not have arrived yet. */
     boolean isInvalid;
 
-    /**
-     * Whether a component has taken the news that events are missing. Its scan may have ended
-     * before the events were tracked again, so the task scans too.
-     */
+    /** Whether the task is renewing the watches, which it does outside the lock. */
+    volatile boolean isTracking;
+
+    /** Whether a component has scanned meanwhile, so that a later change may have had no event. */
     boolean needsScan;
 
     /** {@link ChangeSetBarrier#state} at the last update; null before the first. */
@@ -389,7 +391,7 @@ public final class ConfigIndex implements AutoCloseable {
   private static @Nullable Set<String> changedKeys(Product known) throws InterruptedException {
     boolean hasEvents = known.readings.size() > SMALL && known.events.get(0).flush();
     Set<String> names = hasEvents ? known.takeChanged() : null;
-    known.needsScan |= hasEvents && names == null;
+    known.needsScan |= hasEvents && names == null && known.isTracking;
     return names;
   }
 
@@ -445,7 +447,7 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Delivers the notices and signals. Each method that reads keys calls it after the lock. */
   private void notifyOthers() {
-    for (Runnable next : signals) {
+    for (Runnable next : List.copyOf(signals)) {
       if (signals.remove(next)) {
         next.run();
       }
