@@ -114,11 +114,12 @@ final class Rechecks {
   /** Removes and returns a key that is due; null if there is none. */
   @Nullable Key take() {
     long now = nanoTime.getAsLong();
-    for (Map.Entry<Key, Due> each : waiting.entrySet()) {
-      if (each.getValue().time() <= now && waiting.remove(each.getKey()) != null) {
-        return each.getKey();
-      }
-    }
-    return null;
+    Key key =
+        waiting.entrySet().stream()
+            .filter(each -> each.getValue().time() <= now)
+            .map(Map.Entry::getKey)
+            .findFirst()
+            .orElse(null);
+    return key == null || waiting.remove(key) == null ? null : key;
   }
 }
