@@ -4,6 +4,7 @@ import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
@@ -23,12 +24,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -77,12 +76,6 @@ public final class ConfigIndex implements AutoCloseable {
 
   private volatile @Nullable Runnable signal;
 
-  // What this handle has caused under the lock; see notifyOthers.
-  private final Queue<String> notices = new ConcurrentLinkedQueue<>();
-  private final Set<Runnable> signals = ConcurrentHashMap.newKeySet();
-
-  private final KeyRecovery recovery;
-
   /** Creates an empty index; {@link #refresh(Collection)} fills it. */
   public ConfigIndex(ConfigStore store, Clock clock) {
     this(new Data(store.store, clock), new Object(), new Object());
@@ -93,7 +86,6 @@ public final class ConfigIndex implements AutoCloseable {
     this.data = data;
     this.lock = lock;
     this.watcherLock = watcherLock;
-    this.recovery = new KeyRecovery(data.store.recovery(), notices::add);
     data.handles.add(this);
   }
 
@@ -142,14 +134,15 @@ public final class ConfigIndex implements AutoCloseable {
         known.isTracking = true;
         known.events.forEach(FileEvents.Changes::track);
         known.isTracking = false;
-        synchronized (lock) {
-          if (!known.equals(data.products.get(each.getKey()))) { // It was dropped meanwhile.
-            known.events.forEach(FileEvents.Changes::close);
-          } else if (data.isFollowed()) {
-            watch(each.getKey(), known);
+        try (Deferral unused = Deferral.begin()) {
+          synchronized (lock) {
+            if (!known.equals(data.products.get(each.getKey()))) { // It was dropped meanwhile.
+              known.events.forEach(FileEvents.Changes::close);
+            } else if (data.isFollowed()) {
+              watch(each.getKey(), known);
+            }
           }
         }
-        notifyOthers();
       }
       Set<String> stored = storedProducts();
       if (!stored.equals(data.stored)) {
@@ -160,8 +153,6 @@ public final class ConfigIndex implements AutoCloseable {
       Reactions.pollIn(RETRY); // The components report the unreadable directory.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      notifyOthers();
     }
   }
 
@@ -321,12 +312,10 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Refreshes these products, and forgets all others. */
   public Refreshed refresh(Collection<String> products) throws InterruptedException {
-    try {
+    try (Deferral unused = Deferral.begin()) {
       synchronized (lock) {
         return refreshProducts(products);
       }
-    } finally {
-      notifyOthers();
     }
   }
 
@@ -347,7 +336,7 @@ public final class ConfigIndex implements AutoCloseable {
           data.products.computeIfAbsent(
               product, unused -> new Product(data.store.files().directories(product)));
       if (!before.contains(product)) {
-        signals.add(data.watchAgain);
+        Deferral.run(data.watchAgain);
         known.keys.forEach((name, state) ->
             add(new Change(new Key(product, name), Optional.empty(), Optional.of(state))));
       }
@@ -375,15 +364,13 @@ public final class ConfigIndex implements AutoCloseable {
 
   /** Reads the change sets that have been stored, without waiting for their file events. */
   void includeSets(String product) throws InterruptedException {
-    try {
+    try (Deferral unused = Deferral.begin()) {
       synchronized (lock) {
         Product known = data.products.get(product);
         if (known != null && known.lastSet != null) {
           update(product, known, Set.of());
         }
       }
-    } finally {
-      notifyOthers();
     }
   }
 
@@ -420,7 +407,7 @@ public final class ConfigIndex implements AutoCloseable {
       changes.forEach(this::publish);
     }
     if (!known.problem.equals(before)) {
-      signals.add(data.watchAgain);
+      Deferral.run(data.watchAgain);
       data.handles.forEach(this::wake);
     }
   }
@@ -441,19 +428,7 @@ public final class ConfigIndex implements AutoCloseable {
     Reactions.resultChanged();
     Runnable onChange = user.signal;
     if (user != this && onChange != null) {
-      signals.add(onChange);
-    }
-  }
-
-  /** Delivers the notices and signals. Each method that reads keys calls it after the lock. */
-  private void notifyOthers() {
-    for (Runnable next : List.copyOf(signals)) {
-      if (signals.remove(next)) {
-        next.run();
-      }
-    }
-    for (String next = notices.poll(); next != null; next = notices.poll()) {
-      data.store.notice(next);
+      Deferral.run(onChange);
     }
   }
 
@@ -507,7 +482,7 @@ public final class ConfigIndex implements AutoCloseable {
       retain(product, known, names, changes);
       // Check before reading the keys: an earlier release may have stored any number of them.
       int others = data.products.values().stream().mapToInt(each -> each.keys.size()).sum();
-      data.store.limit().checkMemory(others - known.keys.size() + names.size(), notices::add);
+      data.store.limit().checkMemory(others - known.keys.size() + names.size());
     }
     int rounds = rounds(names.size());
     int round = known.round++ % rounds;
@@ -585,7 +560,7 @@ public final class ConfigIndex implements AutoCloseable {
   }
 
   private Optional<Change> refresh(Key key, boolean takesChange) throws InterruptedException {
-    try {
+    try (Deferral unused = Deferral.begin()) {
       synchronized (lock) {
         Product known = data.products.get(key.product());
         if (known == null || !wants(key.product())) {
@@ -600,8 +575,6 @@ public final class ConfigIndex implements AutoCloseable {
         }
         return Optional.ofNullable(takesChange ? unseen.remove(key) : null);
       }
-    } finally {
-      notifyOthers();
     }
   }
 
@@ -610,11 +583,11 @@ public final class ConfigIndex implements AutoCloseable {
     String name = key.name();
     long now = data.clock.millis();
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
-    KeyState state = recovery.readState(key);
+    KeyState state = data.store.recovery().readState(key);
     Drift earlier = before.flatMap(KeyState::drift).orElse(null);
     if ((earlier == Drift.EDITED || earlier == Drift.BROKEN) && state.drift().isEmpty()) {
       // An update restores an edited file before it replaces it, so wait for the update's lock.
-      state = recovery.repair(key);
+      state = data.store.recovery().repair(key);
     }
     // BEHIND and UNREADABLE can resolve without any change to the files themselves.
     Drift drift = state.drift().orElse(null);
@@ -622,7 +595,7 @@ public final class ConfigIndex implements AutoCloseable {
     if (!isFailing) {
       known.failing.remove(name);
     } else if (known.failing.add(name)) {
-      signals.add(data.watchAgain);
+      Deferral.run(data.watchAgain);
     }
     Optional<KeyState> current = Optional.empty();
     if (state.newest().isPresent() || state.drift().isPresent()) {

@@ -6,6 +6,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.FileTransaction;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ final class ConfigLock implements AutoCloseable {
   private final Path file;
   private final Duration timeout;
   private @Nullable FileLock held;
+  private @Nullable Deferral notices;
 
   ConfigLock(Path confDir, FileStore store, Duration timeout) {
     this.confDir = confDir;
@@ -79,6 +81,7 @@ final class ConfigLock implements AutoCloseable {
         throw timeout("another process");
       }
       held = lock.get();
+      notices = Deferral.begin();
     } catch (IOException e) {
       throw new StoreException("cannot lock", file, e);
     } finally {
@@ -114,14 +117,17 @@ final class ConfigLock implements AutoCloseable {
   public void close() {
     FileLock lock = held;
     held = null;
-    try {
-      if (lock != null) {
-        lock.close();
+    try (Deferral unused = notices) {
+      notices = null;
+      try {
+        if (lock != null) {
+          lock.close();
+        }
+      } catch (IOException e) {
+        throw new StoreException("cannot unlock", file, e);
+      } finally {
+        PROCESS.unlock();
       }
-    } catch (IOException e) {
-      throw new StoreException("cannot unlock", file, e);
-    } finally {
-      PROCESS.unlock();
     }
   }
 }

@@ -65,10 +65,10 @@ public final class KeyLimit {
   }
 
   /** Warns the user, once, if there are more keys than this process has memory for. */
-  void checkMemory(int found, Consumer<String> warnings) {
+  void checkMemory(int found) {
     if (found > max && !warnedOfMemory) {
       warnedOfMemory = true;
-      notice(found, max).ifPresent(warnings);
+      notice(found, max).ifPresent(notices);
     }
   }
 

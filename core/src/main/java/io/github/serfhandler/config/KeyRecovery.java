@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -27,26 +26,15 @@ final class KeyRecovery {
   private final Consumer<String> notices;
 
   /** Problems that are already reported. */
-  private final Map<Key, String> reported;
+  private final Map<Key, String> reported = new ConcurrentHashMap<>();
 
-  /** Whether the restoration of set-aside history files has been reported. */
-  private final AtomicBoolean reportedRestoredHistory;
+  /** Whether the restoration of set-aside history files has been reported. Guarded by the lock. */
+  private boolean reportedRestoredHistory;
 
   KeyRecovery(ConfigFiles files, ConfigLock lock, Consumer<String> notices) {
     this.files = files;
     this.lock = lock;
     this.notices = notices;
-    this.reported = new ConcurrentHashMap<>();
-    this.reportedRestoredHistory = new AtomicBoolean();
-  }
-
-  /** Creates a recovery with another receiver of notices. No problem is reported by both. */
-  KeyRecovery(KeyRecovery other, Consumer<String> notices) {
-    this.files = other.files;
-    this.lock = other.lock;
-    this.notices = notices;
-    this.reported = other.reported;
-    this.reportedRestoredHistory = other.reportedRestoredHistory;
   }
 
   /** Returns the state of a key. The caller must have checked the product's directories. */
@@ -128,10 +116,11 @@ final class KeyRecovery {
         if (record.isPresent()) {
           files.restoreSetAside(key);
           files.sync();
-          if (!reportedRestoredHistory.getAndSet(true)) {
+          if (!reportedRestoredHistory) {
             notices.accept(
                 "restored the history files that another version of serf-handler had renamed to *.broken");
           }
+          reportedRestoredHistory = true;
         }
       }
     } catch (BrokenException e) {

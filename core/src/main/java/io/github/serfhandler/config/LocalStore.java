@@ -7,6 +7,7 @@ import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.util.FileFingerprint;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,8 +111,8 @@ public final class LocalStore {
     this.files = files;
     this.lock = new ConfigLock(files.confDir(), files.store(), lockTimeout);
     this.readers = new ValueReaders(barrier());
-    this.recovery = new KeyRecovery(files, lock, notices);
-    this.limit = new KeyLimit(files, maxKeys, notices);
+    this.recovery = new KeyRecovery(files, lock, this::notice);
+    this.limit = new KeyLimit(files, maxKeys, this::notice);
     this.clock = clock;
     this.history = historyLength(history);
     this.notices = notices;
@@ -569,7 +570,7 @@ public final class LocalStore {
   }
 
   void notice(String message) {
-    notices.accept(message);
+    Deferral.run(() -> notices.accept(message));
   }
 
   /** Returns the configuration directory. */

@@ -3,6 +3,7 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.util.Names;
 import java.io.File;
@@ -55,12 +56,13 @@ public final class DamagedFiles {
             .forEach(old -> batch.remove(old.toPath()));
         batch.write(copy, ByteBuffer.wrap(bytes), FileAccess.AS_IT_IS, FileStore.access(file));
         batch.sync();
-        LOG.log(Level.WARNING, file + " is damaged; a copy is kept as " + copy);
+        Deferral.log(LOG, Level.WARNING, file + " is damaged; a copy is kept as " + copy);
       }
     } catch (StoreException e) {
       String text = "cannot keep a copy of the damaged state file " + name;
       String message = text + ": " + e.getMessage();
-      LOG.log(Level.WARNING, Incident.loss(ProblemCode.STATE_FILE_DAMAGED, text, message));
+      Deferral.log(
+          LOG, Level.WARNING, Incident.loss(ProblemCode.STATE_FILE_DAMAGED, text, message));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.util.Content;
 import java.io.IOException;
@@ -328,7 +329,7 @@ public final class FileStore {
   }
 
   void warn(Path file, String text) {
-    warnings.accept(file + ": " + text);
+    Deferral.run(() -> warnings.accept(file + ": " + text));
   }
 
   /**

@@ -6,6 +6,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.schedule.DiskAccess;
 import io.github.serfhandler.schedule.FileEvents;
 import io.github.serfhandler.schedule.Reactions;
@@ -91,7 +92,8 @@ public final class StateFile {
       return store.read(file, MAX_BYTES);
     } catch (StoreException e) {
       String summary = "ignoring the saved state in " + file;
-      log.log(
+      Deferral.log(
+          log,
           Level.WARNING,
           Incident.fallback(
               ProblemCode.STATE_FILE_DAMAGED, summary, summary + ": " + e.getMessage()));
@@ -159,7 +161,7 @@ public final class StateFile {
     try {
       writeLatest(synced);
     } catch (StoreException e) {
-      log.log(isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
+      Deferral.log(log, isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
       isFailing = true;
       scheduleRetry();
     }
@@ -222,7 +224,7 @@ public final class StateFile {
       latest = "";
       last = "";
     } catch (IOException e) {
-      log.log(Level.DEBUG, "cannot delete " + file + ": " + e);
+      Deferral.log(log, Level.DEBUG, "cannot delete " + file + ": " + e);
     }
   }
 

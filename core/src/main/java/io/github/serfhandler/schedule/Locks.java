@@ -3,7 +3,6 @@ package io.github.serfhandler.schedule;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MonitorInfo;
 import java.lang.management.ThreadInfo;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,37 +18,19 @@ public final class Locks {
 
   private static final String PROJECT = "io.github.serfhandler.";
 
-  /** The classes that still break the rule. Add none. */
-  private static final Set<String> EXEMPT =
-      Set.of(
-          "AgentConnection",
-          "BackgroundWriter",
-          "ChangeCommands",
-          "Child",
-          "ConfigIndex",
-          "ContainerWatcher",
-          "DirectorySource",
-          "ForkedNode",
-          "LocalPublisher",
-          "LocalServices",
-          "ManagedFiles",
-          "NetworkServices",
-          "NodeRecords",
-          "PeerServer",
-          "RegistrationApi",
-          "SignatureExchange",
-          "SourceSnapshot",
-          "SourceWatcher",
-          "SupervisedPrograms");
+  private static final int DISK_ACCESS_FRAMES = 16;
 
   /** The hashes of the stacks that have passed. The JVM stops all threads to list locks. */
   private static final Set<Long> PASSED = ConcurrentHashMap.newKeySet();
 
   private Locks() {}
 
-  /** Asserts that no method of this project holds a monitor on the current thread. */
+  /**
+   * Asserts that the current thread has neither a monitor of this project nor a {@link Deferral}.
+   */
   public static void checkNoneHeld(String action) {
-    assert holder() == null : VIOLATION + holder() + ": " + action;
+    assert isDiskAccess() || holder() == null : VIOLATION + holder() + ": " + action;
+    assert !Deferral.isInProgress() || isDiskAccess() : VIOLATION + "some files: " + action;
   }
 
   private static @Nullable StackTraceElement holder() {
@@ -68,7 +49,7 @@ public final class Locks {
     ThreadInfo thread = ManagementFactory.getThreadMXBean().getThreadInfo(self, true, false)[0];
     for (MonitorInfo monitor : thread.getLockedMonitors()) {
       StackTraceElement holder = monitor.getLockedStackFrame();
-      if (holder != null && isChecked(holder.getClassName()) && !isDiskAccess(thread)) {
+      if (holder != null && isChecked(holder.getClassName())) {
         return holder;
       }
     }
@@ -77,20 +58,21 @@ public final class Locks {
   }
 
   private static boolean isChecked(String className) {
-    return className.startsWith(PROJECT)
-        && !className.endsWith("Test")
-        && !EXEMPT.contains(className.replaceAll(".*\\.|\\$.*", ""));
+    return className.startsWith(PROJECT) && !className.endsWith("Test");
   }
 
   private static long hash(StackWalker.StackFrame frame) {
     return Objects.hash(frame.getClassName(), frame.getMethodName(), frame.getByteCodeIndex());
   }
 
-  /** A lock may guard a file, and each file operation wakes the detection of a stalled disk. */
-  private static boolean isDiskAccess(ThreadInfo thread) {
-    return Arrays.stream(thread.getStackTrace())
-        .anyMatch(frame ->
-            frame.getClassName().equals(DiskAccess.class.getName())
-                && frame.getMethodName().equals("begin"));
+  /** Each file operation wakes the detection of a stalled disk, which cannot wait for its end. */
+  private static boolean isDiskAccess() {
+    return StackWalker.getInstance()
+        .walk(frames ->
+            frames
+                .limit(DISK_ACCESS_FRAMES)
+                .anyMatch(frame ->
+                    frame.getClassName().equals(DiskAccess.class.getName())
+                        && frame.getMethodName().equals("begin")));
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.schedule;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,6 +21,7 @@ class LocksTest {
     Program program = Program.of(List.of("true"), Duration.ofMinutes(1));
     return Stream.of(
         new Trigger()::fire,
+        () -> new Listeners<Runnable>().forEach(Runnable::run),
         Scheduler.SYSTEM.worker(Activity.HISTORY)::signal,
         () -> new RecordingLog().log(Level.DEBUG, "a line"),
         () -> new ProgramRunner().run(program, ProgramRunner.NO_INPUT));
@@ -33,6 +36,27 @@ class LocksTest {
           .isInstanceOf(AssertionError.class)
           .hasMessageContaining("Holder.locked");
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void aCallFailsWhileFilesAreLocked(ThrowingCallable call) {
+    try (Deferral unused = Deferral.begin()) {
+      assertThatThrownBy(call).isInstanceOf(AssertionError.class);
+    }
+    assertThatCode(call).doesNotThrowAnyException();
+  }
+
+  @Test
+  void aDeferredLineIsLoggedAfterTheOutermostLock() {
+    RecordingLog log = new RecordingLog();
+    try (Deferral unused = Deferral.begin()) {
+      try (Deferral unusedInner = Deferral.begin()) {
+        Deferral.log(log, Level.WARNING, "a file is damaged");
+      }
+      assertThat(log.lines()).isEmpty();
+    }
+    assertThat(log.lines()).singleElement().asString().contains("a file is damaged");
   }
 
   private static final class Holder {

@@ -17,6 +17,7 @@ import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.schedule.Deferral;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -54,7 +55,6 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
 
   private final List<RuleCommand> commands = new ArrayList<>();
   private final Path confDir;
-  private final DeferredLog fileLog;
   private final StateFile pendingFile;
   private final StateFile statusFile;
   private final StateFile noticedFile;
@@ -71,9 +71,8 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
   /** Creates the commands and restores the pending changes that an earlier process left behind. */
   public ChangeCommands(List<Rule> rules, FileStore store, Path confDir, System.Logger log) {
     this.confDir = confDir;
-    this.fileLog = new DeferredLog(log);
-    this.pendingFile = new StateFile(store, confDir, "pending-commands.json", fileLog);
-    this.statusFile = new StateFile(store, confDir, STATUS_FILE, fileLog);
+    this.pendingFile = new StateFile(store, confDir, "pending-commands.json", log);
+    this.statusFile = new StateFile(store, confDir, STATUS_FILE, log);
     Map<Program, RuleCommand> byProgram = new LinkedHashMap<>();
     Set<String> names = ConcurrentHashMap.newKeySet();
     for (Rule rule : rules) {
@@ -89,7 +88,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
       }
     }
     commands.addAll(byProgram.values());
-    this.noticedFile = new StateFile(store, confDir, "noticed-keys.json", fileLog);
+    this.noticedFile = new StateFile(store, confDir, "noticed-keys.json", log);
     this.noticed =
         new NoticedKeys(
             rules.stream().filter(rule -> rule.run().isPresent()).map(Rule::match).toList(),
@@ -105,7 +104,6 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
               });
       writeStatus();
     }
-    fileLog.flush();
   }
 
   /** Returns the distinct commands. */
@@ -206,7 +204,6 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
     if (!commands.isEmpty()) {
       save(/* withStatus= */ false);
       statusFile.remove();
-      fileLog.flush();
     }
   }
 
@@ -241,13 +238,14 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
   }
 
   private void save(boolean withStatus) {
-    synchronized (this) { // An older state must not overwrite a newer one.
-      if (withStatus) {
-        writeStatus();
+    try (Deferral unused = Deferral.begin()) {
+      synchronized (this) { // An older state must not overwrite a newer one.
+        if (withStatus) {
+          writeStatus();
+        }
+        writePending();
       }
-      writePending();
     }
-    fileLog.flush();
   }
 
   /** Writes the pending changes by rule, or removes the file if there are none. */

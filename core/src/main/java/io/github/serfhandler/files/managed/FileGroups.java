@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -175,7 +176,7 @@ final class FileGroups {
   void awaitSimpleFiles() throws InterruptedException {
     long end = System.nanoTime() + FileGroup.SYNC_WAIT.toNanos();
     for (FileGroup group : all) {
-      for (CountDownLatch step = nextStep.get(); group.isWorthWaiting(); step = nextStep.get()) {
+      for (CountDownLatch step = nextStep(); group.isWorthWaiting(); step = nextStep()) {
         if (!awaitStep(step, end)) {
           group.markSlow();
           break;
@@ -191,12 +192,16 @@ final class FileGroups {
   Progress await(String key, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (true) {
-      CountDownLatch step = nextStep.get();
+      CountDownLatch step = nextStep();
       Progress progress = progress(List.of(key));
       if (progress.isDone() || !awaitStep(step, end)) {
         return progress;
       }
     }
+  }
+
+  private CountDownLatch nextStep() {
+    return Objects.requireNonNull(nextStep.get());
   }
 
   /** Waits for a step, at most until the deadline. Returns false if that had already passed. */

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -154,6 +155,10 @@ final class HandlerQueue {
     executor.allowCoreThreadTimeOut(true);
   }
 
+  private KnownMembers members() {
+    return Objects.requireNonNull(members.get());
+  }
+
   Handler handler() {
     return handler;
   }
@@ -199,7 +204,7 @@ final class HandlerQueue {
 
   /** Returns whether the node has the role of the handler. */
   boolean isOpen() {
-    return members.get().isActive();
+    return members().isActive();
   }
 
   /**
@@ -214,13 +219,13 @@ final class HandlerQueue {
 
   /** Returns whether the handler has successfully processed the change to the given members. */
   boolean hasProcessed(Map<String, Member> newest) {
-    return members.get().hasProcessed(newest);
+    return members().hasProcessed(newest);
   }
 
   /** Returns the members as of the handler's last member event; empty if the queue is closed. */
   Map<String, Member> known() {
     changes.track();
-    KnownMembers now = members.get();
+    KnownMembers now = members();
     return now.isActive() ? now.known() : Map.of();
   }
 
@@ -395,7 +400,7 @@ final class HandlerQueue {
   }
 
   private KnownMembers.@Nullable Change newMembers() {
-    return stopped ? null : members.get().change();
+    return stopped ? null : members().change();
   }
 
   /**

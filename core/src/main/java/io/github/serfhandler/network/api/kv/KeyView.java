@@ -22,6 +22,7 @@ import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.kv.KeyTable.Pair;
 import io.github.serfhandler.schedule.Activity;
+import io.github.serfhandler.schedule.Deferral;
 import io.github.serfhandler.schedule.Reactions;
 import io.github.serfhandler.schedule.Scheduler;
 import io.github.serfhandler.schedule.WorkerThread;
@@ -332,7 +333,7 @@ public final class KeyView implements AutoCloseable {
   void written(@Nullable Key key) {
     if (isEnabled) {
       written.add(new Written(key, scheduler.nanoTime(), new CompletableFuture<>()));
-      worker.signal();
+      Deferral.run(worker::signal); // The store calls this method under its lock.
     }
   }
 
