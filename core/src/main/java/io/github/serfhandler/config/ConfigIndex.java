@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * {@link FileEvents} names. It scans a product if events are lost, and as the safety net. For a
  * large product, each run of the safety net checks only a part of the keys.
  */
+@SuppressWarnings("try") // No body references its deferral.
 public final class ConfigIndex implements AutoCloseable {
   private static final Duration RETRY = Duration.ofSeconds(5);
 

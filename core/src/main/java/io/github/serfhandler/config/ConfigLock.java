@@ -114,6 +114,7 @@ final class ConfigLock implements AutoCloseable {
 
   /** Releases the lock, which can then be acquired again. */
   @Override
+  @SuppressWarnings("try") // The body does not reference the deferral.
   public void close() {
     FileLock lock = held;
     held = null;

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@SuppressWarnings("try") // No body references its deferral.
 class LocksTest {
   static Stream<ThrowingCallable> calls() {
     Program program = Program.of(List.of("true"), Duration.ofMinutes(1));

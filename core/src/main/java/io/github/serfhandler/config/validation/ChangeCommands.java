@@ -237,6 +237,7 @@ public final class ChangeCommands implements KeyChange.Listener, AutoCloseable {
     }
   }
 
+  @SuppressWarnings("try") // The body does not reference the deferral.
   private void save(boolean withStatus) {
     try (Deferral unused = Deferral.begin()) {
       synchronized (this) { // An older state must not overwrite a newer one.
