@@ -1,6 +1,5 @@
 package io.github.serfhandler.discovery;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.LogStream;
 import io.github.serfhandler.client.LogStream.LogLevel;
@@ -92,11 +91,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   private String self = "";
   private long connectedAt;
 
-  @GuardedBy("this")
-  private @Nullable LogStream open;
+  private volatile @Nullable LogStream open;
 
-  @GuardedBy("this")
-  private boolean closed;
+  private volatile boolean closed;
 
   private final Map<Conflict, Lines> conflicts = new ConcurrentHashMap<>();
 
@@ -198,10 +195,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   /** Reads the lines that have arrived, and returns the nanoseconds until the next call. */
   private long read() {
-    LogStream log;
-    synchronized (this) {
-      log = open;
-    }
+    LogStream log = open;
     try {
       // The log stream survives a restart of the Serf agent.
       if (log == null && mayOpen.getAndSet(false)) {
@@ -230,7 +224,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   /** Remembers the open stream, and returns false if this detector is closed. */
-  private synchronized boolean keep(@Nullable LogStream log) {
+  private boolean keep(@Nullable LogStream log) {
     open = log;
     return !closed;
   }
@@ -297,11 +291,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   @Override
   public void close() {
     reader.close();
-    LogStream log;
-    synchronized (this) {
-      closed = true;
-      log = open;
-    }
+    closed = true; // First, so that either this method or the reader closes a new stream.
+    LogStream log = open;
     if (log != null) {
       log.close();
     }
