@@ -409,6 +409,14 @@ public final class Rollout {
     return rollback.unrecovered();
   }
 
+  /** Returns the silent nodes if no other node has shown that the rollback has reached it. */
+  public List<String> unreached() {
+    boolean hasEvidence =
+        !rollback.returned.isEmpty()
+            || peers.all().stream().anyMatch(peer -> peer.isIn(State.RETURNED));
+    return hasEvidence ? List.of() : peers.names(Peer::isSilent);
+  }
+
   /** Returns whether a rollback has completed for a version that some nodes may have staged. */
   boolean isRolledBack() {
     return phase == Phase.RETURNED && (isRollback() || batch > 0);

@@ -79,6 +79,7 @@ public enum Activity {
   // Handlers
 
   HANDLER_EVENTS("handler-events", Threads.SHARED, Disk.ALLOWED),
+  ROLLOUT_BYPASS("node-rollouts", Threads.OWN, Disk.ALLOWED),
   HANDLER_DELIVERY("handler-delivery", Threads.SHARED, Disk.ALLOWED),
 
   // Network interfaces

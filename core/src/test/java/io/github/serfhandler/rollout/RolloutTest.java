@@ -60,6 +60,21 @@ class RolloutTest {
     return time.toSeconds();
   }
 
+  @ParameterizedTest
+  @CsvSource({"READY, true", "RETURNED, false"})
+  void anAbortIsUnconfirmedIfOnlyASilentNodeCanHaveTheVersion(State other, boolean isUnconfirmed) {
+    Rollout abort = Rollout.ofRollback(new Key("shop", "db"));
+    abort.members(
+        List.of(
+            new Member("web1", true, List.of(), List.of()),
+            new Member("silent", true, List.of(), List.of())),
+        0);
+    for (long now = 0; abort.step(now).kind() != Kind.END; now += Rollout.ROUND.toNanos()) {
+      abort.answered("web1", new BatchResponse(other, true, 0, 0, ""), now);
+    }
+    assertThat(abort.unreached()).isEqualTo(isUnconfirmed ? List.of("silent") : List.of());
+  }
+
   @Test
   void explainsThatAnOlderNodeCannotStageALargeSet() {
     var answer = new BatchResponse(State.READY, true, 0, -1, "more than 500 keys in one update");

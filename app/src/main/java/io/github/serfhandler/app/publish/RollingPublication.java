@@ -251,6 +251,12 @@ public final class RollingPublication {
       }
       RolloutCoordinator coordinator = publication.rollbackCoordinator(key, number);
       publication.lead(coordinator, invocation.stopSignal());
+      List<String> unreached = coordinator.rollout().unreached();
+      if (!unreached.isEmpty()) {
+        throw new FailedException(
+            "cannot roll back %s: %s may have staged version %d but did not respond, so its rolling update may continue; see serf-handler status, and repeat this command"
+                .formatted(key, SafeText.escape(Names.of(unreached)), number));
+      }
       publication.output.warnIfNotRecovered(coordinator.rollout());
       invocation.print(
           "%s version %d was rolled back and its rolling update aborted: all nodes have the published version again"

@@ -116,6 +116,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private final LiveNode node = new LiveNode();
   private final Path confDir;
   private final LocalReplica replica;
+  private final RolloutBypass bypass;
   private final EventCounters counters;
   private final AgentConnection.Reader reader;
   private final StateFile statusFile;
@@ -197,6 +198,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     this.proxy = proxy;
     this.confDir = confDir;
     this.replica = replica;
+    this.bypass = new RolloutBypass(scheduler, replica, node);
     this.counters = agent.counters();
     this.reader = agent.new Reader(this, limits.answerDelay());
     this.statusFile = new StateFile(store, confDir, "handlers.json", log);
@@ -382,8 +384,11 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       return;
     }
     String delay = event instanceof QueryEvent && Messages.isRoutine(event) ? delay(wanting) : "";
-    if (!delay.isEmpty()) {
-      responder.send((QueryEvent) event, Payload.ofText(ResponseToken.BUSY.write(delay)), "agent");
+    if (!delay.isEmpty() && event instanceof QueryEvent query) {
+      List<SerfEvent> running = wanting.stream().flatMap(one -> one.running().stream()).toList();
+      if (!bypass.offer(query, running, answer -> responder.send(query, answer, "agent"))) {
+        responder.send(query, Payload.ofText(ResponseToken.BUSY.write(delay)), "agent");
+      }
       return;
     }
     Delivery earlier = lastScript;
@@ -678,6 +683,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    bypass.close();
     writeFiles(/* last= */ true);
   }
 

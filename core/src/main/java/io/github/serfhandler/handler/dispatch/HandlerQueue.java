@@ -373,6 +373,11 @@ final class HandlerQueue {
     }
   }
 
+  /** Returns the event that the handler is processing. */
+  Optional<SerfEvent> running() {
+    return Optional.ofNullable(current).map(call -> call.event);
+  }
+
   /**
    * Describes the call that has been blocking the handler for more than a second; empty if there is
    * none. The text contains no times, so that it is identical on all nodes with the same fault.

@@ -26,6 +26,7 @@ import io.github.serfhandler.cluster.ObservedTask;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
+import io.github.serfhandler.config.LocalReplica;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.BalancedConsumerHandler;
@@ -111,8 +112,9 @@ class AgentHandlersTest {
   }
 
   private AgentHandlers queues(SerfHandlerProxy proxy, HandlerLimits limits) {
-    return new AgentHandlers(
-        Scheduler.SYSTEM, agent, proxy, limits, DaemonFixture.replica(conf), conf, FILES, log);
+    LocalReplica replica = DaemonFixture.replica(conf);
+    replica.rollouts((query, self) -> Payload.ofText("staged on " + self).bytes());
+    return new AgentHandlers(Scheduler.SYSTEM, agent, proxy, limits, replica, conf, FILES, log);
   }
 
   /** Replaces the queues as a restart would, and registers the given handlers for all roles. */
@@ -776,6 +778,34 @@ class AgentHandlersTest {
     event("hang", "");
     Awaitility.await().until(() -> text(hanging.name(), "state").equals("stuck"));
     query("config_status", "");
+    assertThat(answer()).endsWith("is stuck on user event hang");
+    end.countDown();
+  }
+
+  @Test
+  void aRollingUpdateWaitsOnlyForAHandlerThatIsBusyWithItsOwnKey() throws InterruptedException {
+    CountDownLatch end = new CountDownLatch(1);
+    ConfigHandler hanging =
+        new ConfigHandler() {
+          {
+            onEvent("hang", event -> ignoreInterrupts(end));
+          }
+
+          @Override
+          public Optional<Duration> timeout() {
+            return Optional.of(SOON);
+          }
+        };
+    restart(hanging);
+    passed(member("self", "role=web"));
+    event("hang", "{\"p\":\"p\",\"k\":\"slow\"}");
+    Awaitility.await().until(() -> text(hanging.name(), "state").equals("stuck"));
+
+    query("config_turn", "{\"p\":\"p\",\"k\":\"web\"}");
+    assertThat(answer()).isEqualTo("agent staged on self");
+    query("config_turn", "{\"p\":\"p\",\"k\":\"slow\"}");
+    assertThat(answer()).endsWith("is stuck on user event hang");
+    query("config_turn", "{\"p\":\"unrelated\",\"k\":\"web\"}");
     assertThat(answer()).endsWith("is stuck on user event hang");
     end.countDown();
   }
