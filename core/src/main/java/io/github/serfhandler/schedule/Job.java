@@ -71,10 +71,10 @@ final class Job {
       cancel(); // Only closing its worker interrupts a step.
     } finally {
       boolean unused = Thread.interrupted(); // The interrupt was meant for this worker alone.
+      thread.setName(idleName);
       while (!end(wait)) {
         LockSupport.parkNanos(RETRY_NANOS);
       }
-      thread.setName(idleName);
     }
   }
 
