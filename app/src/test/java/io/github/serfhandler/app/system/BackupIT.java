@@ -143,7 +143,7 @@ class BackupIT {
   }
 
   @Test
-  void importsTheMostExpensiveValuesFromAFullPipeWithTheDefaultHeap() throws IOException {
+  void importsTheMostExpensiveValuesFromAFullPipeWithTheDefaultHeap() throws Exception {
     String deep = "[".repeat(62) + "]".repeat(62);
     String entries = entry("tiny", array("{\"\":0}")) + "," + entry("deep", array(deep));
     Files.writeString(temp.resolve("big.json"), "[" + entries + "\n".repeat(62 * MIB) + "]");
@@ -151,7 +151,9 @@ class BackupIT {
     try (FakeProductNodes cluster = new FakeProductNodes().servingPeers().holds("node1", 1)) {
       String command =
           "serf-handler config import --conf-dir=conf --products=p " + cluster.option();
-      assertThat(done("cat big.json | " + command).out())
+      PackagedProgram program = shell("cat big.json | " + command);
+      assertThat(program.awaitStatus()).as(program::err).isZero();
+      assertThat(program.out())
           .contains("published p/tiny version 3", "published p/deep version 3");
     }
   }
