@@ -264,15 +264,6 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
         (int) entries.stream().skip(1).filter(old -> old.version().number() > number).count());
   }
 
-  /** Returns the total length of all contents. */
-  int contentBytes() {
-    int bytes = 0;
-    for (byte[] content : contents) {
-      bytes += content.length;
-    }
-    return bytes;
-  }
-
   /** Returns the bytes of the file. */
   byte[] bytes() {
     List<JsonValue> listed = new ArrayList<>(entries.size());
