@@ -88,6 +88,9 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   /** Leaves room for the command in a response, even with the longest names. */
   private static final int MAX_REASON = 180;
 
+  private static final String UNUSED =
+      ", but no file or rule uses it, so it matters only if the application reads it";
+
   /** The minimum time between two reads of the history, which combines a burst of changes. */
   private static final long READ_SPACING_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -101,13 +104,16 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
    *
    * @param changes the changes, newest first
    * @param products the products that this node receives
+   * @param used the changed keys to which a file, a rule or a program on this node reacts
    */
-  private record Known(List<RecentChange> changes, List<Loss> losses, Set<String> products) {}
+  private record Known(
+      List<RecentChange> changes, List<Loss> losses, Set<String> products, Set<Key> used) {}
 
   private final Scheduler scheduler;
   private final InstantSource clock;
   private final Loop loop;
-  private final Tracked<Known> known = new Tracked<>(new Known(List.of(), List.of(), Set.of()));
+  private final Tracked<Known> known =
+      new Tracked<>(new Known(List.of(), List.of(), Set.of(), Set.of()));
   private final Tracked<JsonObject> json = new Tracked<>(JsonObject.EMPTY);
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile Predicate<Key> isUsed = key -> false;
@@ -393,7 +399,9 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
         losses.add(new Loss(name, loss.since(), loss.confirmedAt()));
       }
     });
-    known.set(new Known(List.copyOf(changes), losses, Set.copyOf(subscribed.keySet())));
+    Set<Key> used =
+        changes.stream().map(RecentChange::key).filter(isUsed).collect(Collectors.toSet());
+    known.set(new Known(List.copyOf(changes), losses, Set.copyOf(subscribed.keySet()), used));
     json.set(
         changes.isEmpty()
             ? JsonObject.EMPTY
@@ -419,7 +427,7 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
     Known now = known.get();
     for (Loss loss : now.losses) {
       if (Reactions.isDue(TimeUnit.MILLISECONDS.toNanos(loss.confirmedAt - clock.millis()))) {
-        explain(loss.service, loss.since, now.changes, now.products).ifPresent(problems::add);
+        explain(loss.service, loss.since, now, now.products).ifPresent(problems::add);
       }
     }
     return problems;
@@ -440,7 +448,7 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
       }
     }
     List<Problem> found =
-        explain(query.service(), query.since(), now.changes, common).stream()
+        explain(query.service(), query.since(), now, common).stream()
             .map(one -> one.because(SafeText.shorten(one.reason(), MAX_REASON)))
             .toList();
     return NodeStatus.of("", found, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
@@ -452,9 +460,9 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   }
 
   private static Optional<Problem> explain(
-      String service, long since, List<RecentChange> changes, Set<String> products) {
+      String service, long since, Known now, Set<String> products) {
     List<RecentChange> suspects =
-        before(changes, since).stream()
+        before(now.changes, since).stream()
             .filter(one -> products.contains(one.key().product()))
             .sorted(Comparator.comparing(one -> !isOf(service, one.key().product())))
             .toList();
@@ -469,11 +477,12 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
         Problem.note(
                 ProblemCode.FAILED_AFTER_CHANGE, service + " failed after a configuration change")
             .because(
-                "%s was changed to version %d%s at most 15 minutes earlier%s"
+                "%s was changed to version %d%s at most 15 minutes earlier%s%s"
                     .formatted(
                         first.key(),
                         first.version(),
                         first.by().isEmpty() ? "" : " by " + first.by(),
+                        now.used.contains(first.key()) ? "" : UNUSED,
                         others.isEmpty() ? "" : "; other changes: " + Names.of(others)))
             .fix(first.remedy())
             .naming(service)

@@ -299,6 +299,13 @@ class SuspectChangesTest {
   }
 
   @Test
+  void saysThatNothingUsesTheKey() throws InterruptedException {
+    publish(update(new Key("shop", "other"), 1, "x"), "api");
+    assertThat(failCheck()).contains("shop/other was changed", "no file or rule uses it");
+    assertThat(ask(clock.millis())).singleElement().asString().contains("the application reads it");
+  }
+
+  @Test
   void advisesRevertingInTheSource() throws InterruptedException {
     publish(update(DB, 2, "bad"), "store: event");
     assertThat(failCheck()).contains("revert the change in").doesNotContain("config rollback");
