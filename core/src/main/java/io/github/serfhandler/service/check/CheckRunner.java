@@ -389,7 +389,7 @@ public final class CheckRunner implements Closeable {
       } else if (found.isEmpty()) {
         end(
             CheckResult.problem(
-                "cannot resolve the host name in %s; use an IP address, or fix name resolution"
+                "cannot resolve the host name in %s; use an IP address, or fix name resolution, for example with: serf-handler dns setup"
                     .formatted(CheckSecrets.withoutSecrets(spec.target().get(0)))));
         return;
       }

@@ -393,7 +393,8 @@ class CheckRunnerIT {
     assertThat(run(CheckKind.RUN, "/missing/program").problem())
         .startsWith("cannot start /missing/program: ");
     assertThat(run(CheckKind.HTTP, "http://no-such-host.invalid/").problem())
-        .startsWith("cannot resolve the host name in http://no-such-host.invalid/");
+        .startsWith("cannot resolve the host name in http://no-such-host.invalid/")
+        .endsWith("serf-handler dns setup");
   }
 
   /**
