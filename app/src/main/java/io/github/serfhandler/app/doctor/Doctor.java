@@ -13,6 +13,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.config.LocalStore;
+import io.github.serfhandler.discovery.ChangeLogger;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -123,6 +124,8 @@ public final class Doctor {
     Optional<Path> docker = settings.get(SettingsTable.DOCKER_SOCKET);
     run("versions", () -> TestedVersions.run(SerfStartCheck::output, docker, found));
     run("boot", () -> MachineChecks.boot(Path.of("/"), found));
+    long pid = StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE);
+    run("background", () -> MachineChecks.background(Path.of("/"), pid, found));
     run("clock", () -> MachineChecks.clock(clock.instant(), confDir, found));
     return found.list();
   }

@@ -50,6 +50,9 @@ final class MachineChecks {
           "/etc/unbound/unbound.conf.d/serf-handler.conf",
           "/etc/unbound/conf.d/serf-handler.conf");
 
+  private static final String UNIT_PROCESSES =
+      "sys/fs/cgroup/system.slice/serf-handler.service/cgroup.procs";
+
   private static final int MAX_BYTES = 65_536;
   private static final long LOOKUP_SECONDS = 5;
 
@@ -72,6 +75,26 @@ final class MachineChecks {
             "boot",
             unit + " is running, but is not enabled to start at boot",
             "run: systemctl enable " + unit);
+      }
+    }
+  }
+
+  /** Finds the processes that a command or handler has left running in the daemon's unit. */
+  static void background(Path root, long daemon, Findings found) {
+    List<ProcessHandle> members;
+    try (Stream<String> ids = Files.lines(root.resolve(UNIT_PROCESSES))) {
+      members = ids.map(Long::parseLong).flatMap(id -> ProcessHandle.of(id).stream()).toList();
+    } catch (IOException e) {
+      return; // The daemon does not run as the package's unit.
+    }
+    boolean hasDaemon = members.stream().anyMatch(one -> one.pid() == daemon);
+    for (ProcessHandle one : members) {
+      if (hasDaemon && one.pid() != daemon && one.parent().filter(members::contains).isEmpty()) {
+        found.warn(
+            "background",
+            "process %d (%s) runs in the unit serf-handler, and ends whenever that unit restarts, as in an upgrade"
+                .formatted(one.pid(), one.info().command().orElse("unknown program")),
+            "give an application a unit of its own, and let the command reload that unit");
       }
     }
   }

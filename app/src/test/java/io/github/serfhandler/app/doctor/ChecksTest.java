@@ -88,6 +88,34 @@ class ChecksTest {
             "warn boot: serf is running, but is not enabled to start at boot - run: systemctl enable serf");
   }
 
+  @Test
+  void findsAProcessThatACommandHasLeftInTheUnit() throws IOException {
+    Path unit = directory.resolve("sys/fs/cgroup/system.slice/serf-handler.service");
+    Path members = Files.createDirectories(unit).resolve("cgroup.procs");
+    long self = ProcessHandle.current().pid();
+    assertThat(found(found -> MachineChecks.background(directory, self, found))).isEmpty();
+    Process first = new ProcessBuilder("cat").start();
+    Process second = new ProcessBuilder("cat").start();
+    try {
+      // Both are children of the daemon, as commands are while they run.
+      Files.write(members, List.of(self + "", first.pid() + "", second.pid() + ""));
+      assertThat(found(found -> MachineChecks.background(directory, self, found))).isEmpty();
+
+      // The daemon does not run in the unit.
+      Files.write(members, List.of(first.pid() + "", second.pid() + ""));
+      assertThat(found(found -> MachineChecks.background(directory, self, found))).isEmpty();
+
+      assertThat(texts(found(found -> MachineChecks.background(directory, first.pid(), found))))
+          .singleElement()
+          .asString()
+          .startsWith("warn background: process " + second.pid())
+          .contains("/cat)", "a unit of its own");
+    } finally {
+      first.destroy();
+      second.destroy();
+    }
+  }
+
   /**
    * If the join list contains the node's own address, Serf joins itself at boot and does not retry
    * the other addresses.

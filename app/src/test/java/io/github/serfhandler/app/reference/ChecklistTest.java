@@ -30,6 +30,7 @@ class ChecklistTest {
           "agent health",
           "api",
           "api socket",
+          "background",
           "cluster",
           "conf dir",
           "dns",
