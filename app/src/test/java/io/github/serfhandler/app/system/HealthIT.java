@@ -162,6 +162,23 @@ class HealthIT {
   }
 
   @Test
+  void saysWhichChecksAcceptAnyCertificate() throws IOException {
+    PackagedProgram unused =
+        agent(
+            """
+            services:
+              - {name: plain, port: 81, checks: [{http: "http://127.0.0.1:%1$d/health"}]}
+              - {name: strict, port: 82, checks: [{http: "https://127.0.0.1:%1$d/", tls_verify: on}]}
+              - {name: web, port: 83, checks: [{http: "https://127.0.0.1:%1$d/"}]}
+            """
+                .formatted(port));
+    Waiting.until("the services", () -> assertThat(checks()).contains("plain", "strict", "web"));
+    assertThat(run("checks").err())
+        .contains("A check of shop/web:83 accepts any certificate", "tls_verify: on");
+    assertThat(run("checks", "--format=json").err()).isEmpty();
+  }
+
+  @Test
   void otherNodesShowWhyAServiceIsDown() throws Exception {
     SerfNode bare = // This node runs only Serf.
         serf.start(SerfOptions.named("a3").withTag("svc", "shop/db:1").withTag("down", "shop/db"));

@@ -125,6 +125,13 @@ public record CheckSpec(
     return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 
+  /** Returns whether this check connects with TLS, and does not verify the certificate. */
+  public boolean acceptsAnyCertificate() {
+    boolean isHttps =
+        kind == CheckKind.HTTP && target.get(0).regionMatches(true, 0, "https:", 0, 6);
+    return (isHttps || options.tls()) && !options.verifiesCertificate();
+  }
+
   /** Returns whether the user has chosen {@code fall}, so that the check keeps its interval. */
   public boolean hasExplicitFall() {
     return fall != DEFAULT_FALL || options.hasExplicitFall();

@@ -118,13 +118,15 @@ final class ServiceStatusFile {
   }
 
   private static JsonObject json(CheckState check, boolean unmasked) {
-    return JsonObject.builder()
-        .put("id", check.check().id())
-        .put("kind", check.check().kind().type())
-        .put("status", check.status().word())
-        .put("since", time(check.since()))
-        .put("output", output(check, unmasked))
-        .put("problem", check.problem())
+    JsonObject.Builder json =
+        JsonObject.builder()
+            .put("id", check.check().id())
+            .put("kind", check.check().kind().type())
+            .put("status", check.status().word())
+            .put("since", time(check.since()))
+            .put("output", output(check, unmasked))
+            .put("problem", check.problem());
+    return (check.check().acceptsAnyCertificate() ? json.put("any_certificate", true) : json)
         .build();
   }
 

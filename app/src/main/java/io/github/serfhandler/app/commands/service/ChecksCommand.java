@@ -13,8 +13,12 @@ import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.json.internal.Json;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.registry.ServiceMonitor;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** {@code checks}: prints the services of this node and their health. Stateless. */
@@ -37,12 +41,17 @@ public final class ChecksCommand {
     Rows rows = new Rows("service", "status", "since", "checks", "reason", "name").optional("name");
     boolean isCurrent = agent.isRunning();
     boolean hasWarning = false;
+    List<String> unverified = new ArrayList<>();
     try {
       Optional<JsonValue> status = agent.status(ServiceMonitor.STATUS_FILE);
       if (status.isPresent()) {
         for (JsonValue service : status.get().required("services").asArray()) {
           add(rows, service, isCurrent, isJson);
           hasWarning |= service.required("status").asText().equals("warning");
+          if (Json.toList(service.required("checks"), one -> Json.isTrue(one, "any_certificate"))
+              .contains(true)) {
+            unverified.add(service.required("service").asText());
+          }
         }
         String problem = status.get().required("problem").asText();
         if (!problem.isEmpty()) {
@@ -63,6 +72,11 @@ public final class ChecksCommand {
           "An instance whose check reports a warning stays in rotation. To take it"
               + " out, add \"warning: fails\" to the check, or make the check critical (exit"
               + " status 2 for a program).");
+    }
+    if (!isJson && !unverified.isEmpty()) {
+      invocation.note(
+          "A check of %s accepts any certificate, even an expired one. To verify it, add \"tls_verify: on\" to the check, or \"tls_skip_verify\": false in Consul's format."
+              .formatted(Names.of(unverified)));
     }
     agent.timeoutWarning().ifPresent(invocation::warn);
     if (!isCurrent) {
