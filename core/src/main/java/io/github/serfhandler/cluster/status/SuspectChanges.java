@@ -60,8 +60,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A change is a suspect if this node began to use it at most 15 minutes before the failure
  * began, and it has not been undone. For example, {@code shop/db} changes at 12:00, and {@code
  * shop/web} fails at 12:10. The node reports that change until the service recovers, the key has
- * its earlier content again, or a day has passed. Of several suspects, the newest one in the
- * service's own product comes first. The report is a note, because a sequence proves no cause.
+ * its earlier content again, or a day has passed. Of several suspects, those in the service's own
+ * product come first, then those that a file, rule or program uses, and then the newest. The report
+ * is a note, because a sequence proves no cause.
  *
  * <p>The node notices failing checks and vanished instances itself ({@link InstanceLoss}). Only a
  * load balancer sees failing requests, and it may not have the configuration, so the node that
@@ -86,10 +87,9 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
   private static final int MAX_CHANGES = 200;
 
   /** Leaves room for the command in a response, even with the longest names. */
-  private static final int MAX_REASON = 180;
+  private static final int MAX_REASON = 150;
 
-  private static final String UNUSED =
-      ", but no file or rule uses it, so it matters only if the application reads it";
+  private static final String UNUSED = ", but no file or rule on the service's node uses it";
 
   /** The minimum time between two reads of the history, which combines a burst of changes. */
   private static final long READ_SPACING_NANOS = Duration.ofSeconds(1).toNanos();
@@ -464,12 +464,15 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
     List<RecentChange> suspects =
         before(now.changes, since).stream()
             .filter(one -> products.contains(one.key().product()))
-            .sorted(Comparator.comparing(one -> !isOf(service, one.key().product())))
+            .sorted(
+                Comparator.comparing((RecentChange one) -> !isOf(service, one.key().product()))
+                    .thenComparing(one -> !now.used.contains(one.key())))
             .toList();
     if (suspects.isEmpty()) {
       return Optional.empty();
     }
     RecentChange first = suspects.get(0);
+    boolean isUsed = now.used.contains(first.key());
     List<String> others =
         suspects.stream().skip(1).map(one -> one.key() + " version " + one.version()).toList();
     // The texts have no local times, so that the reports of several nodes are merged.
@@ -482,9 +485,9 @@ public final class SuspectChanges implements KeyChange.Listener, SnapshotListene
                         first.key(),
                         first.version(),
                         first.by().isEmpty() ? "" : " by " + first.by(),
-                        now.used.contains(first.key()) ? "" : UNUSED,
+                        isUsed ? "" : UNUSED,
                         others.isEmpty() ? "" : "; other changes: " + Names.of(others)))
-            .fix(first.remedy())
+            .fix((isUsed ? "" : "if the application reads it, ") + first.remedy())
             .naming(service)
             .found(since));
   }

@@ -301,8 +301,16 @@ class SuspectChangesTest {
   @Test
   void saysThatNothingUsesTheKey() throws InterruptedException {
     publish(update(new Key("shop", "other"), 1, "x"), "api");
-    assertThat(failCheck()).contains("shop/other was changed", "no file or rule uses it");
-    assertThat(ask(clock.millis())).singleElement().asString().contains("the application reads it");
+    String advice = "on the service's node uses it; if the application reads it, correct or delete";
+    assertThat(failCheck()).contains("shop/other was changed", advice);
+    assertThat(ask(clock.millis())).singleElement().asString().contains(advice);
+  }
+
+  @Test
+  void prefersAKeyThatIsUsed() throws InterruptedException {
+    publish(2, "bad");
+    publish(update(new Key("shop", "other"), 1, "x"), "api");
+    assertThat(failCheck()).contains("other changes: shop/other").endsWith("shop db --to=1");
   }
 
   @Test
