@@ -83,8 +83,8 @@ public final class SafeText {
 
   /**
    * Truncates a text to at most {@code maxChars} characters and appends {@code ...} if it was
-   * longer. It is cut at a word boundary unless that would remove half of the allowed length or
-   * more.
+   * longer. It is cut at a word boundary unless that would remove half of the allowed length, or 30
+   * characters, as it would before a JSON body without spaces.
    */
   public static String shorten(String text, int maxChars) {
     if (text.length() <= maxChars) {
@@ -92,7 +92,10 @@ public final class SafeText {
     }
     // Leave room for the dots after a word boundary, so that shortening is idempotent.
     int blank = text.lastIndexOf(' ', maxChars - 3);
-    return (blank > maxChars / 2 ? text.substring(0, blank) : cut(text, maxChars)) + "...";
+    return (blank > Math.max(maxChars / 2, maxChars - 30)
+            ? text.substring(0, blank)
+            : cut(text, maxChars))
+        + "...";
   }
 
   /** Replaces each unsafe character with the given one. */

@@ -37,6 +37,14 @@ class SafeTextTest {
   }
 
   @Test
+  void keepsTheStartOfALongWord() {
+    String start = "check failed at 2026-01-01T00:00:00Z: 503 Service Unavailable: ";
+    String once = SafeText.shorten(start + "{\"status\":\"DOWN\"," + "x".repeat(100), 100);
+    assertThat(once).startsWith(start + "{\"status\":\"DOWN\"").endsWith("x...");
+    assertThat(SafeText.shorten(once, 100)).isEqualTo(once);
+  }
+
+  @Test
   void cutsBetweenWords() {
     String text = "line 12: unknown keyword 'foo' in 'global' section";
     assertThat(SafeText.shorten(text, 30)).isEqualTo("line 12: unknown keyword...");
