@@ -97,7 +97,8 @@ class StopIT {
     next.awaitErr("waiting for the previous daemon to exit, process " + old.process().pid());
     node.setTag("svc", "p/web:82");
     Waiting.until(
-        "the old one writes", () -> assertThat(conf().text("services.json")).contains("82"));
+        "the old one writes",
+        () -> assertThat(conf().text("services.json")).contains("\"port\": 82"));
     assertThat(next.isRunning()).isTrue();
     assertThat(next.err()).doesNotContain("answers");
 

@@ -81,9 +81,13 @@ class SourcesTest {
               List.of(),
               Optional.empty()));
       // The products are stored one after the other, so they may be reported at different times.
-      await().untilAsserted(() -> assertThat(log.lines())
-          .anyMatch(line -> line.contains("the product charts, so no node has its keys; check"))
-          .anyMatch(line -> line.contains("the product shpo, so no node has its keys; did you")));
+      await()
+          .untilAsserted(() ->
+              assertThat(log.lines())
+                  .anyMatch(
+                      line -> line.contains("the product charts, so no node has its keys; check"))
+                  .anyMatch(
+                      line -> line.contains("the product shpo, so no node has its keys; did you")));
       await().until(() -> !sources.problems().isEmpty());
       assertThat(sources.problems())
           .extracting(Problem::code, Problem::text)
