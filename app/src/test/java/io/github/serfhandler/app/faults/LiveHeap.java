@@ -17,10 +17,17 @@ final class LiveHeap {
 
   /** Returns the KiB of all reachable objects: {@code jcmd} collects garbage before it counts. */
   static long kib(PackagedProgram program) throws IOException {
-    return kib(program.process().pid());
+    return kib(histogram(program.process().pid()));
   }
 
-  static long kib(long pid) throws IOException {
+  static long kib(String histogram) {
+    Matcher total = TOTAL.matcher(histogram);
+    assertThat(total.find()).as(histogram).isTrue();
+    return Long.parseLong(total.group("bytes")) / 1024;
+  }
+
+  /** Returns the table of {@code jcmd} with the instances and bytes of each class. */
+  static String histogram(long pid) throws IOException {
     Process jcmd =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
@@ -29,9 +36,6 @@ final class LiveHeap {
                 "GC.class_histogram")
             .redirectErrorStream(true)
             .start();
-    String out = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    Matcher total = TOTAL.matcher(out);
-    assertThat(total.find()).as(out).isTrue();
-    return Long.parseLong(total.group("bytes")) / 1024;
+    return new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 }

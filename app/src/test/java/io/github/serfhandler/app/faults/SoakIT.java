@@ -33,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Alternates overlapping faults with quiet periods, for {@code -Dfaults.minutes}. The seed
  * determines the whole schedule. Progress is written to {@code target/soak.log}, and the logs of
- * the nodes are kept after a failure. {@code -Dfaults.types} replaces the random choice of each
- * round with a comma-separated list of {@link SoakFault.Type}s.
+ * the nodes and the histograms of their heaps are kept after a failure. {@code -Dfaults.types}
+ * replaces the random choice of each round with a comma-separated list of {@link SoakFault.Type}s.
  *
  * <p>The test runs 12 nodes in two zones, with checks every 2 s and {@code --soak=1s}. Its power
  * losses keep unflushed writes. After each round, all nodes must agree, no acknowledged write may
@@ -94,7 +94,7 @@ class SoakIT {
       do {
         round++;
         causeFaults(round);
-        awaitRecovery(idle);
+        awaitRecovery(idle, round, temp);
       } while (System.nanoTime() - begin < length.toNanos());
       if (length.compareTo(MIN_LENGTH_FOR_GROWTH) >= 0) {
         usage.assertNoGrowth();
@@ -232,7 +232,7 @@ class SoakIT {
     log("key rotation on " + host.name() + ": " + output);
   }
 
-  private void awaitRecovery(SoakUsage.Traffic idle) throws IOException {
+  private void awaitRecovery(SoakUsage.Traffic idle, int round, Path temp) throws IOException {
     awaitAgreement();
     long failed = failedRequests();
     if (isRotationPending) {
@@ -242,7 +242,7 @@ class SoakIT {
     }
     await("idle traffic", () -> SoakUsage.traffic(cluster).assertIsNear(idle));
     for (Host host : cluster.balancers()) {
-      usage.sample(host);
+      usage.sample(host, temp.resolve("heap-" + host.name() + "-" + round + ".txt"));
     }
     awaitGreenStatus();
     writes.assertAgreed(cluster.hosts());

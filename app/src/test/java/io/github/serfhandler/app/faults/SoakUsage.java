@@ -87,13 +87,19 @@ final class SoakUsage {
     return Path.of("/proc", "" + host.agent().pid());
   }
 
-  /** Records the resources of a daemon that runs throughout the test. */
-  void sample(Host host) throws IOException {
+  /**
+   * Records the resources of a daemon that runs throughout the test.
+   *
+   * @param histogramFile receives the size of each class in the heap, which shows what has grown
+   */
+  void sample(Host host, Path histogramFile) throws IOException {
     // Descriptors come first, because a garbage collection closes leaked ones.
     try (Stream<Path> open = Files.list(process(host).resolve("fd"))) {
       add(host, "descriptors", open.count());
     }
-    add(host, "heap KiB", LiveHeap.kib(host.agent().pid()));
+    String histogram = LiveHeap.histogram(host.agent().pid());
+    Files.writeString(histogramFile, histogram);
+    add(host, "heap KiB", LiveHeap.kib(histogram));
     long resident = Long.parseLong(rows(host, "status", "VmRSS:").get(0).get(1));
     long compiled =
         CODE_CACHE
