@@ -89,6 +89,7 @@ class SoakIT {
       awaitAgreement();
       awaitGreenStatus();
       SoakUsage.Traffic idle = measureIdleTraffic();
+      fillDuplicateFilters(idle);
       long begin = System.nanoTime();
       int round = 0;
       do {
@@ -118,6 +119,22 @@ class SoakIT {
         List.of(SoakUsage.traffic(cluster), SoakUsage.traffic(cluster), SoakUsage.traffic(cluster));
     log("idle: " + measured + "; failed requests: " + failedRequests());
     return Collections.min(measured, Comparator.comparingDouble(SoakUsage.Traffic::udpPackets));
+  }
+
+  /**
+   * A daemon remembers the user events of the last 512 Lamport times, about 300 KiB in this test.
+   * The faults alone need eight rounds to send that many, which would look like a leak. These
+   * events have about the same total size as those that replace them.
+   */
+  private void fillDuplicateFilters(SoakUsage.Traffic idle) {
+    String ignored =
+        cluster
+            .hosts()
+            .get(0)
+            .run(
+                "for i in $(seq 512); do serf event -coalesce=false filler \"$1\"; done",
+                "x".repeat(440));
+    await("idle traffic", () -> SoakUsage.traffic(cluster).assertIsNear(idle));
   }
 
   /**
