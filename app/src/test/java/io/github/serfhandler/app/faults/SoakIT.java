@@ -123,8 +123,9 @@ class SoakIT {
 
   /**
    * A daemon remembers the user events of the last 512 Lamport times, about 300 KiB in this test.
-   * The faults alone need eight rounds to send that many, which would look like a leak. These
-   * events have about the same total size as those that replace them.
+   * The faults alone need eight rounds to send that many, which would look like a leak. The invalid
+   * digests have about the same total size as the events that replace them, and unlike a user's
+   * events, they do not stay in the API's list.
    */
   private void fillDuplicateFilters(SoakUsage.Traffic idle) {
     String ignored =
@@ -132,7 +133,7 @@ class SoakIT {
             .hosts()
             .get(0)
             .run(
-                "for i in $(seq 512); do serf event -coalesce=false filler \"$1\"; done",
+                "for i in $(seq 512); do serf event -coalesce=false config_digest \"$1\"; done",
                 "x".repeat(440));
     await("idle traffic", () -> SoakUsage.traffic(cluster).assertIsNear(idle));
   }
