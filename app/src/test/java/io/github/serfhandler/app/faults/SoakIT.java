@@ -122,10 +122,12 @@ class SoakIT {
   }
 
   /**
-   * A daemon remembers the user events of the last 512 Lamport times, about 300 KiB in this test.
-   * The faults alone need eight rounds to send that many, which would look like a leak. The invalid
-   * digests have about the same total size as the events that replace them, and unlike a user's
-   * events, they do not stay in the API's list.
+   * Fills each daemon's duplicate filter with invalid digests, which the daemons otherwise ignore.
+   *
+   * <p>The filter holds the user events of the last 512 Lamport times, about 300 KiB in this test.
+   * The faults alone need eight rounds to fill it, which would look like a leak. The digests have
+   * about the same total size as the events that replace them. Other events would also stay in the
+   * API's list of events.
    */
   private void fillDuplicateFilters(SoakUsage.Traffic idle) {
     String ignored =
