@@ -180,6 +180,7 @@ public final class Reactions {
     private volatile boolean isUnexplained;
 
     private long ranAt;
+    private long comparedAt;
     private long deadline = nanoTime.getAsLong();
     private boolean isPolling;
     private boolean hasNewResult;
@@ -233,6 +234,7 @@ public final class Reactions {
         boolean isPending = changedAt != null;
         if (!isPending) {
           execute(now);
+          comparedAt = nanoTime.getAsLong();
         }
         if (isPending || !hasNewResult) {
           isUnexplained = false;
@@ -262,7 +264,7 @@ public final class Reactions {
 
     /** Counts a repair once no event can explain it, and returns the nanoseconds until then. */
     private long confirmRepair(long now) {
-      long left = nextComparison - COMPARISON.toNanos() + SECOND - now;
+      long left = comparedAt + SECOND - now;
       if (isUnexplained && left <= 0) {
         isUnexplained = false;
         REPAIRS.merge(name, 1L, Long::sum);

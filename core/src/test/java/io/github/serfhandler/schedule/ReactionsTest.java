@@ -96,6 +96,21 @@ class ReactionsTest {
   }
 
   @Test
+  void waitsForALateEventAfterASlowComparison() {
+    Trigger late = new Trigger();
+    reactions.add("slow", Duration.ZERO, () -> now += Duration.ofSeconds(2).toNanos());
+    reactions.add("after the slow task", Duration.ZERO, late, () -> input.set(seen.size()));
+    after(0);
+    seen.add(1);
+    after(Reactions.COMPARISON.toMillis());
+    assertThat(input.get()).isOne();
+    after(500);
+    late.fire();
+    after(1000);
+    assertThat(Reactions.repairs()).doesNotContainKey("after the slow task");
+  }
+
+  @Test
   void followsAFileWhoseDirectoryComesAndGoes(@TempDir Path temp) throws Exception {
     Path file = temp.resolve("a/b/file");
     reactions.add(

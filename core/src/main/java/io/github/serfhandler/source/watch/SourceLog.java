@@ -77,10 +77,10 @@ final class SourceLog {
   boolean problem(String subject, String text) {
     boolean isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
     boolean isKnown = isRemembered && text.equals(problems.put(subject, text));
-    log(isRemembered && !isKnown ? Level.WARNING : Level.DEBUG, text);
     if (!isKnown) {
       changes.fire();
     }
+    log(isRemembered && !isKnown ? Level.WARNING : Level.DEBUG, text);
     return !isKnown;
   }
 
