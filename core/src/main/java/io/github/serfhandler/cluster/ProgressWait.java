@@ -96,6 +96,11 @@ public final class ProgressWait {
     mostDone = Math.max(mostDone, amount);
   }
 
+  /** Restarts the default timeouts, but not the limit. */
+  public synchronized void progressed() {
+    progressedAt = time.nanoTime();
+  }
+
   /** Records a query that was not sent through {@link #reader}. */
   public synchronized void queried(int nodes, boolean isComplete) {
     queried = Math.max(queried, nodes);

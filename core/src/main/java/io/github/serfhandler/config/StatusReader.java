@@ -181,7 +181,9 @@ record StatusReader(
       return store.states(product);
     }
     String problem = index.problem(product);
-    if (!problem.isEmpty()) {
+    // Storing a large change set can lock the index out for longer than its timeout.
+    if (!problem.isEmpty()
+        && fetches.stream().noneMatch(one -> one.key().product().equals(product))) {
       throw new RejectedException(problem);
     }
     return index.keys(product);

@@ -12,10 +12,13 @@ import io.github.serfhandler.json.JsonValue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -195,6 +198,39 @@ public class ReplicaTest implements Replica.Listener {
     assertThat(status(replica)).isEmpty();
     replica.apply(update(7), "event");
     assertThat(status(replica)).flatMap(KeyStatus::version).map(Version::number).hasValue(7L);
+  }
+
+  @Test
+  @SuppressWarnings("try") // The body does not reference the lock.
+  void reportsAFetchWhileItsChangeSetLocksTheIndexOut() throws Exception {
+    FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
+    LocalStore impatient =
+        new LocalStore(
+            new ConfigFiles(confDir, files, OptionalInt.empty()),
+            Duration.ofMillis(20),
+            KeyLimit.MAX,
+            Clock.systemUTC(),
+            3,
+            notice -> {});
+    LocalReplica replica = new LocalReplica(impatient, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    ConfigIndex index = new ConfigIndex(impatient.facade(), Clock.systemUTC());
+    replica.useIndex(index);
+    replica.apply(update(1), "event");
+    try (ConfigLock held = new ConfigLock(confDir, files, ConfigLock.TIMEOUT).acquire()) {
+      Files.write(confDir.resolve("shop/db.json"), update(2).fileBytes());
+      var refresh = new FutureTask<>(() -> index.refresh(Set.of("shop")));
+      new Thread(refresh).start();
+      assertThat(refresh.get().problems()).singleElement().asString().contains("cannot lock");
+    }
+    Update set = ChangeSetId.random(2).asUpdate("shop");
+    assertThatThrownBy(() -> replica.status("shop", Set.of("shop")))
+        .hasMessageContaining("cannot lock");
+    replica.useFetches(
+        List.of(
+            new Announcement(
+                set.key(), set.version(), 2, Optional.empty(), "peer", Authorship.UNKNOWN)));
+    assertThat(replica.status(set.key().toString(), Set.of("shop")).orElseThrow().key())
+        .hasValueSatisfying(key -> assertThat(key.isFetching()).isTrue());
   }
 
   @Test

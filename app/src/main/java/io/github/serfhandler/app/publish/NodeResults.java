@@ -404,6 +404,7 @@ final class NodeResults {
       int missed = answers.silent().contains(node) ? missedPolls.getOrDefault(node, 0) + 1 : 0;
       missedPolls.put(node, missed);
       ProductStatus row = rows.get(node);
+      boolean wasInProgress = isInProgress(node);
       if (status != null) {
         boolean isKnown =
             status
@@ -418,7 +419,14 @@ final class NodeResults {
       } else if (missed >= MAX_MISSED_POLLS) {
         results.put(node, Result.NO_ANSWER);
       }
+      if (wasInProgress && !isInProgress(node)) {
+        wait.progressed(); // The shorter timeout of the new result would already have expired.
+      }
     }
+  }
+
+  private boolean isInProgress(String node) {
+    return results.getOrDefault(node, Result.NO_ANSWER).isInProgress();
   }
 
   /**

@@ -35,6 +35,7 @@ public final class FakeProductNodes implements AutoCloseable {
   private final Map<String, byte[]> firstFormat = new ConcurrentHashMap<>();
   private final Queue<String> missing = new ConcurrentLinkedQueue<>();
   private final Set<String> slow = ConcurrentHashMap.newKeySet();
+  private final Queue<Runnable> steps = new ConcurrentLinkedQueue<>();
   private volatile long lowestAccepted;
 
   public FakeProductNodes() {
@@ -44,6 +45,9 @@ public final class FakeProductNodes implements AutoCloseable {
         x -> {
           x.reply();
           String name = String.valueOf(x.request().field("Name"));
+          if (!queries("config_updated").isEmpty()) {
+            Optional.ofNullable(steps.poll()).ifPresent(Runnable::run);
+          }
           boolean isFirstFormat =
               name.equals("config_status")
                   && x.request().field("Payload") instanceof byte[] payload
@@ -140,6 +144,13 @@ public final class FakeProductNodes implements AutoCloseable {
           x.reply(Records.done());
         });
     return this;
+  }
+
+  /**
+   * Runs a step before the next query, counting from the one with the update. Each call adds one.
+   */
+  void then(Runnable step) {
+    steps.add(step);
   }
 
   /** Makes a node miss one query. Each call adds one more. */

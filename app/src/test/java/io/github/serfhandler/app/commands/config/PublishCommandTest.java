@@ -609,6 +609,30 @@ class PublishCommandTest {
     assertThat(publish("--wait", "--format=json").out().split("user is missing", -1)).hasSize(3);
   }
 
+  /** The fetch outlasts the timeout of a node that reports an error. */
+  @Test
+  @Tag("slow")
+  void keepsWaitingAfterOneErrorDuringALongFetch() throws IOException {
+    KeyStatus fetching =
+        new KeyStatus(
+            Optional.empty(),
+            "missing",
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            0,
+            "a newer version is being fetched");
+    cluster.holds("node2", 12);
+    for (int query = 0; query < 7; query++) {
+      cluster.then(() -> cluster.key("node2", fetching));
+    }
+    cluster.then(() -> cluster.answer("config_status", "node2", "error: cannot lock config.lock"));
+    cluster.then(() ->
+        cluster.key("node2", FakeProductNodes.status(13, CONTENT.sha256(), "", Optional.empty())));
+    assertThat(publish("--wait", "--wait-for=node2").assertDone().out())
+        .endsWith("node2   applied   -\n");
+  }
+
   /** A node may need longer than the query timeout to validate the update. */
   @Test
   @Tag("slow")
