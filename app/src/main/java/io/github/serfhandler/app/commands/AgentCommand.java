@@ -21,23 +21,15 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.TagChange;
-import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LocalReplica;
-import io.github.serfhandler.config.LocalStore;
-import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.Update;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -142,11 +134,7 @@ final class AgentCommand {
       stop.reloadOnHangup();
     } else {
       CompletableFuture<Void> unused = cluster.first().onExit().thenRun(stop::request);
-      if (cluster.nodes().size() > 1
-          && !DevSettings.isThrowaway(invocation.settings(), invocation.value(EMPTY))) {
-        copyConfiguration(invocation, cluster);
-      }
-      startHandlers(cluster, DevSettings.otherApiPort(invocation.settings(), settings));
+      startHandlers(cluster, invocation.settings(), settings);
       Welcome.saveEnvironment(settings, cluster);
     }
     int status =
@@ -200,40 +188,18 @@ final class AgentCommand {
    * Starts serf-handler on the other development nodes, with the settings variables removed from
    * its environment.
    */
-  private static void startHandlers(DevCluster cluster, OptionalInt apiPort) throws IOException {
+  private static void startHandlers(DevCluster cluster, Settings given, Settings derived)
+      throws IOException {
     String launcher = System.getProperty("serf-handler.command");
-    if (launcher != null) {
+    if (launcher != null && cluster.nodes().size() > 1) {
       Map<String, String> environment = new HashMap<>(System.getenv());
       SettingsTable.ALL.forEach(setting -> environment.remove(setting.variable()));
-      cluster.startHandlers(launcher, environment, apiPort);
-    }
-  }
-
-  /**
-   * Gives the other development nodes the keys that the first has kept from an earlier run. They
-   * start empty and have no peer port, and gossip repairs only a few keys per second.
-   */
-  private static void copyConfiguration(Invocation invocation, DevCluster cluster)
-      throws InterruptedException {
-    try {
-      LocalStore store = invocation.configStore();
-      LocalReplica first = Factories.replica(Settings.defaults(), store);
-      List<Update> updates = new ArrayList<>();
-      for (String product : cluster.commonProducts()) {
-        for (String name : store.names(product)) {
-          first.newest(new Key(product, name)).ifPresent(updates::add);
-        }
-      }
-      for (int i = 1; i < cluster.nodes().size() && !updates.isEmpty(); i++) {
-        Path directory = cluster.directory().resolve(cluster.nodes().get(i).name());
-        Settings other = Settings.defaults().with(SettingsTable.CONF_DIR, directory, "--dev");
-        // Anti-entropy sends or reports any key that is not stored here.
-        var unused = invocation.with(other).configStore().applyAll(updates, DevCluster.FIRST);
-      }
-    } catch (StoreException | RejectedException e) {
-      invocation.warn(
-          "cannot copy the keys of dev1, so the other nodes receive them by gossip: "
-              + e.getMessage());
+      cluster.startHandlers(
+          launcher,
+          environment,
+          DevSettings.otherApiPort(given, derived),
+          derived.value(SettingsTable.PEER_LISTEN).getPort(),
+          derived.value(SettingsTable.PEER_SECRET).reveal());
     }
   }
 }

@@ -4,12 +4,14 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.settings.LocalPorts;
+import io.github.serfhandler.app.settings.Secret;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.config.sync.PeerSecret;
 import io.github.serfhandler.files.StateFile;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,6 +32,8 @@ final class DevSettings {
   /** The default port of Consul's HTTP API, where Consul clients expect it. */
   private static final int API_PORT = 8500;
 
+  private static final int PEER_PORT = 18946;
+
   /** The variables that the launcher applies. */
   private static final Set<String> LAUNCHER = Set.of("SERF_HANDLER_HEAP", "SERF_HANDLER_JAVA_HOME");
 
@@ -37,7 +41,7 @@ final class DevSettings {
 
   /**
    * Returns settings that point to the first private Serf agent, and enable the DNS server, the
-   * HTTP API and its keys.
+   * HTTP API and its keys. With several nodes, they also enable the peer port.
    */
   static Settings of(Settings settings, DevCluster cluster) throws IOException {
     InetSocketAddress agent = cluster.nodes().get(0).rpcAddr();
@@ -61,6 +65,11 @@ final class DevSettings {
     if (isThrowaway(own, !cluster.hasExamples())) {
       own =
           own.with(SettingsTable.CONF_DIR, cluster.directory().resolve(DevCluster.FIRST), "--dev");
+    }
+    if (cluster.nodes().size() > 1) {
+      Secret secret = own.get(SettingsTable.PEER_SECRET).orElse(new Secret(PeerSecret.generate()));
+      own = own.with(SettingsTable.PEER_SECRET, secret, "--dev");
+      own = withPort(own, SettingsTable.PEER_LISTEN, PEER_PORT + offset);
     }
     own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);

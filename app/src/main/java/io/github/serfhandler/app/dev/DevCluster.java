@@ -133,14 +133,23 @@ public final class DevCluster implements AutoCloseable {
    * @param launcher the program, resolved against the current directory
    * @param environment the only variables that it receives
    * @param apiPort the port of the HTTP API at the address of each node; empty for no API
+   * @param peerPort the peer port at the address of each node
    */
-  public void startHandlers(String launcher, Map<String, String> environment, OptionalInt apiPort)
+  public void startHandlers(
+      String launcher,
+      Map<String, String> environment,
+      OptionalInt apiPort,
+      int peerPort,
+      String peerSecret)
       throws IOException {
+    Path secretFile = Files.writeString(directory.resolve("peer.secret"), peerSecret);
     for (int number = 2; number <= agents.size(); number++) {
       ChildAgent node = agents.get(number - 1);
       List<String> command = new ArrayList<>(List.of(launcher, "agent", "--config=/dev/null"));
       command.add("--rpc-addr=" + node.address());
       command.add("--conf-dir=" + directory.resolve(node.name()));
+      command.add("--peer-listen=" + ChildAgent.address(freeAddress(host(number), peerPort)));
+      command.add("--peer-secret-file=" + secretFile);
       if (apiPort.isPresent()) {
         String api = ChildAgent.address(freeAddress(host(number), apiPort.getAsInt()));
         command.addAll(List.of("--api-listen=" + api, "--api-kv=on"));
@@ -163,11 +172,6 @@ public final class DevCluster implements AutoCloseable {
   /** Returns the address of the HTTP API that {@link #startHandlers} has given to a node. */
   public Optional<String> api(ChildAgent node) {
     return Optional.ofNullable(apis.get(node.name()));
-  }
-
-  /** Returns the products that all nodes belong to. */
-  public List<String> commonProducts() {
-    return hasExamples() ? List.of("shop") : products;
   }
 
   /** Returns whether the nodes announce example services. */

@@ -5,13 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.settings.ConfigStoreSettings;
-import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LocalStore;
-import io.github.serfhandler.config.Update;
-import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testkit.FakeAgent;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,38 +112,5 @@ class DevLeftoversIT {
       assertThat(inTerminal(none, "", "nodes").err()).contains("cannot reach").doesNotContain(hint);
       Waiting.until("no files", () -> assertThat(file.getParent()).doesNotExist());
     }
-  }
-
-  /** Without the launcher, the second node has no daemon, so gossip cannot deliver the keys. */
-  @Test
-  void theOtherNodesStartWithTheKeysOfAnEarlierRunUnlessTheClusterIsEmpty()
-      throws InterruptedException {
-    LocalStore first = store(temp.resolve("conf"));
-    Update value = Update.of(new Key("shop", "db"), 3, JsonObject.EMPTY);
-    Update deletion = Update.ofDeletion(new Key("shop", "old"), 2);
-    for (Update one :
-        List.of(value, deletion, Update.of(new Key("other", "db"), 1, JsonObject.EMPTY))) {
-      assertThat(first.apply(one, "event").changed()).isTrue();
-    }
-
-    LocalStore second = secondStore("agent", "--dev", "--nodes=2");
-    assertThat(second.products()).containsExactly("shop");
-    assertThat(second.newest(value.key())).contains(value.version());
-    assertThat(second.newest(deletion.key())).contains(deletion.version());
-
-    assertThat(secondStore("agent", "--dev", "--nodes=2", "--empty", "--products=shop").products())
-        .isEmpty();
-  }
-
-  private LocalStore secondStore(String... args) {
-    PackagedProgram program = programs.start(child -> child.directory(temp.toFile()), args);
-    Matcher second = SECOND_NODE.matcher(program.awaitErr("Stop with").err());
-    assertThat(second.find()).as(program.err()).isTrue();
-    return store(Path.of(second.group(2)).resolveSibling("dev2"));
-  }
-
-  private static LocalStore store(Path directory) {
-    return ConfigStoreSettings.open(
-        Settings.defaults().with(SettingsTable.CONF_DIR, directory, "test"), notice -> {});
   }
 }
