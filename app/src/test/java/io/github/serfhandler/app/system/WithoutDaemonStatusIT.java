@@ -46,6 +46,10 @@ class WithoutDaemonStatusIT {
 
   /** Starts a node whose event handler does nothing while the node's settings file is missing. */
   private SerfNode start(String name, String filter) throws IOException {
+    return start(name, filter, "lan");
+  }
+
+  private SerfNode start(String name, String filter, String profile) throws IOException {
     String handler =
         "%1$s=[ \"$SERF_USER_EVENT\" = marker ] || [ ! -f %2$s/%3$s.yml ] || env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS %2$s/serf-handler event --config=%2$s/%3$s.yml"
             .formatted(filter, temp, name);
@@ -53,7 +57,7 @@ class WithoutDaemonStatusIT {
         serf.start(
             SerfOptions.named(name)
                 .withTag("products", "p")
-                .withProfile("lan")
+                .withProfile(profile)
                 .withEventHandler(handler)
                 .withEventHandler("user:marker=cat >" + temp.resolve(name + ".marker")));
     eventNodes.add(node);
@@ -159,7 +163,9 @@ class WithoutDaemonStatusIT {
 
   @Test
   void eventDoesNotHideADaemon() throws IOException {
-    SerfNode a = start("a", "*");
+    // Serf can pass a query to the daemon only after event has ended, so the response is late, as
+    // events_handled_twice says. This profile has the longest query timeout.
+    SerfNode a = start("a", "*", "wan");
     PackagedProgram daemon =
         programs.start(command("agent", a, "--products=p")).awaitErr("handled twice");
     awaitProblems(a, "events_handled_twice [a]");
