@@ -120,7 +120,8 @@ class RootBesideServiceIT {
           PackagedProgram status =
               programs.run("config", "status", "p", "--rpc-addr=" + a.rpcAddr());
           // A reason follows if the daemon has just tried to store the version again.
-          assertThat(status.out()).containsPattern("(?m)^a +p .* unreadable\\b");
+          assertThat(status.out())
+              .containsPattern("a +p .* unreadable( +db version 1: cannot read .*)?\n");
           assertThat(status.status()).isEqualTo(1);
           assertThat(status.err()).contains("chown -R --reference=");
         });
