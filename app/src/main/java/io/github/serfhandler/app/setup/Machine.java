@@ -142,12 +142,16 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     return state.stream().anyMatch(List.of("active", "activating", "reloading")::contains);
   }
 
-  /** Returns whether a unit has only just started, or has a job that may start it. */
+  /**
+   * Returns whether a unit has a job that may start it, or has only just started. The starts of a
+   * unit that keeps crashing do not count.
+   */
   public boolean isRestarting(String unit, Duration time) throws InterruptedException {
     String micros = property(unit, "ActiveEnterTimestampMonotonic");
     return !property(unit, "Job").isEmpty()
         || (micros.matches("[1-9][0-9]{0,14}")
-            && System.nanoTime() - Long.parseLong(micros) * 1000 < time.toNanos());
+            && System.nanoTime() - Long.parseLong(micros) * 1000 < time.toNanos()
+            && restarts(unit) < 2);
   }
 
   /** Returns whether systemd is shutting down. In a container, only the entrypoint knows that. */

@@ -60,8 +60,11 @@ public final class ClusterStatusCommand {
 
   private static final Duration WAIT_POLL_INTERVAL = Duration.ofSeconds(1);
 
-  /** How long a restart of the local Serf agent or daemon may take before it is reported. */
+  /** How long after a start of the local Serf agent or daemon its symptoms are tolerated. */
   private static final Duration RESTART_TIME = Duration.ofSeconds(10);
+
+  /** Limits the wait for restarts, of which automation often runs several in a row. */
+  private static final Duration MAX_RESTART_WAIT = Duration.ofSeconds(30);
 
   private static final Set<ProblemCode> RESTART_SYMPTOMS =
       EnumSet.of(
@@ -188,30 +191,36 @@ public final class ClusterStatusCommand {
     }
   }
 
-  /** Reads the state, and reads it again while its problems may be those of a local restart. */
+  /**
+   * Reads the state, and reads it again while its problems may be those of a local restart. A
+   * silent node makes a read outlast the restart, so only the time at which it began counts.
+   */
   private ClusterReport readAfterRestart() throws InterruptedException {
-    Poller poller = new Poller(RESTART_TIME, WAIT_POLL_INTERVAL);
+    Poller poller = new Poller(MAX_RESTART_WAIT, WAIT_POLL_INTERVAL);
     while (true) {
+      long began = System.nanoTime();
       try {
         ClusterReport report = read(Optional.empty());
         if (report.problems().stream().noneMatch(one -> RESTART_SYMPTOMS.contains(one.code()))
-            || !isRestarting()
+            || !wasRestarting(began)
             || !poller.awaitRetry()) {
           return report;
         }
       } catch (FailedException | SerfException e) {
-        if (!isRestarting() || !poller.awaitRetry()) {
+        if (!wasRestarting(began) || !poller.awaitRetry()) {
           throw e;
         }
       }
     }
   }
 
-  private static boolean isRestarting() throws InterruptedException {
+  /** Returns whether a restart may have affected a read that began at a {@link System#nanoTime}. */
+  private static boolean wasRestarting(long began) throws InterruptedException {
     Machine machine = Machine.local();
+    Duration time = RESTART_TIME.plusNanos(System.nanoTime() - began);
     return machine.hasSystemd()
-        && (machine.isRestarting(NodeFiles.SERF_UNIT, RESTART_TIME)
-            || machine.isRestarting(NodeFiles.DAEMON_UNIT, RESTART_TIME));
+        && (machine.isRestarting(NodeFiles.SERF_UNIT, time)
+            || machine.isRestarting(NodeFiles.DAEMON_UNIT, time));
   }
 
   private ClusterReport read(Optional<Duration> proof) {
