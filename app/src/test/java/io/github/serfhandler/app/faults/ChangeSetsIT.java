@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
@@ -35,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -61,6 +63,12 @@ class ChangeSetsIT {
 
   /** Starts a node, which joins the first one. */
   private HistoryNode start(String name, boolean hasPeerPort, String more) throws IOException {
+    return start(name, hasPeerPort, more, process -> {});
+  }
+
+  private HistoryNode start(
+      String name, boolean hasPeerPort, String more, Consumer<ProcessBuilder> changes)
+      throws IOException {
     SerfNode agent =
         serf.start(SerfOptions.named(name).withProfile("local").withTag("products", "s"));
     if (!machines.isEmpty()) {
@@ -69,7 +77,7 @@ class ChangeSetsIT {
     SetWitness witness = new SetWitness(temp, name);
     String peer = hasPeerPort ? HistoryNode.peerSettings(agent) : "";
     HistoryNode node =
-        new HistoryNode(agent, programs, temp, peer + witness.settings() + more, process -> {});
+        new HistoryNode(agent, programs, temp, peer + witness.settings() + more, changes);
     machines.add(new Machine(node, witness));
     Waiting.until(
         "the start of " + name,
@@ -257,6 +265,36 @@ class ChangeSetsIT {
     Files.createFile(pass);
     assertThat(update.status()).as(update.toString()).isZero();
     awaitWhole(2, 2000);
+  }
+
+  @Test
+  @Tag("long")
+  void aSlowNodeDoesNotGetTheKeysByGossipToo() throws IOException {
+    InjectedFaults disk = new InjectedFaults(programs, temp);
+    HistoryNode a = start("a", true, "");
+    var unused = start("b", true, "", disk::preload);
+    disk.disturbSyncs(1, "s/member", Duration.ofSeconds(50), /* fails= */ false);
+
+    done(importSet(a, 1, 100, "--wait", "--timeout=3m"));
+
+    disk.disarm();
+    assertThat(disk.hits()).isOne();
+    awaitWhole(1, 100);
+    assertThat(a.serf.log()).contains("config_digest").doesNotContain("config_updated");
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeThatCannotFetchASetGetsTheKeysByGossip() throws IOException {
+    HistoryNode a = start("a", true, "");
+    Consumer<ProcessBuilder> wrongSecret =
+        process -> process.environment().put("SERF_HANDLER_PEER_SECRET", "another-example-secret");
+    HistoryNode b = start("b", true, "", wrongSecret);
+
+    done(importSet(a, 1, 20, "--wait", "--timeout=3m"));
+
+    assertThat(b.get("kv/s/?keys").json().asArray()).hasSize(20);
+    assertThat(a.serf.log()).contains("config_updated");
   }
 
   @Test

@@ -763,7 +763,9 @@ public final class ConfigSync
     private final CpuShortage cpu = new CpuShortage();
     private final LagLimiter lag =
         new LagLimiter(
-            () -> cpu.getAsBoolean() || (fetcher != null && fetcher.isFetching()), new Random());
+            () -> cpu.getAsBoolean() || (fetcher != null && fetcher.isFetching()),
+            () -> fetcher != null && fetcher.isReceiving(),
+            new Random());
     private boolean failing;
 
     Network(Publisher.Limits limits) {

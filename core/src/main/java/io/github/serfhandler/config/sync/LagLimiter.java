@@ -13,6 +13,9 @@ import java.util.random.RandomGenerator;
  * hears too late that another node has responded, even if its Serf agent keeps up. Their broadcasts
  * would only slow down the other lagging nodes. In a large cluster, all of them together therefore
  * send about one message in {@value #CLUSTER_SECONDS} seconds.
+ *
+ * <p>In a cluster of any size, a node sends none while it receives versions from a peer. Its digest
+ * would make the others gossip each key that it is about to store.
  */
 final class LagLimiter {
   private static final int CLUSTER_SECONDS = 8;
@@ -20,15 +23,20 @@ final class LagLimiter {
   private static final long PAUSE_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final BooleanSupplier isLagging;
+  private final BooleanSupplier isReceiving;
   private final RandomGenerator random;
 
-  LagLimiter(BooleanSupplier isLagging, RandomGenerator random) {
+  LagLimiter(BooleanSupplier isLagging, BooleanSupplier isReceiving, RandomGenerator random) {
     this.isLagging = isLagging;
+    this.isReceiving = isReceiving;
     this.random = random;
   }
 
   /** Returns 0 if the node may send, and otherwise the nanoseconds after which to ask again. */
   long delay(int members) {
+    if (isReceiving.getAsBoolean()) {
+      return PAUSE_NANOS;
+    }
     long interval = TimeUnit.SECONDS.toNanos((long) CLUSTER_SECONDS * members);
     return members <= MAX_UNLIMITED_MEMBERS
             || !isLagging.getAsBoolean()

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class LagLimiterTest {
   @Test
   void aThousandLaggingNodesSendFewMessagesButNeverStop() {
-    LagLimiter limiter = new LagLimiter(() -> true, new Random(1));
+    LagLimiter limiter = new LagLimiter(() -> true, () -> false, new Random(1));
     int sent = 0;
     for (int node = 0; node < 1000; node++) {
       for (long now = 0; now < Duration.ofSeconds(800).toNanos(); ) {
@@ -24,7 +24,12 @@ class LagLimiterTest {
 
   @Test
   void delaysNeitherASmallClusterNorANodeThatKeepsUp() {
-    assertThat(new LagLimiter(() -> true, new Random(1)).delay(20)).isZero();
-    assertThat(new LagLimiter(() -> false, new Random(1)).delay(1000)).isZero();
+    assertThat(new LagLimiter(() -> true, () -> false, new Random(1)).delay(20)).isZero();
+    assertThat(new LagLimiter(() -> false, () -> false, new Random(1)).delay(1000)).isZero();
+  }
+
+  @Test
+  void delaysANodeThatReceivesVersionsAlsoInASmallCluster() {
+    assertThat(new LagLimiter(() -> false, () -> true, new Random(1)).delay(2)).isPositive();
   }
 }
