@@ -270,12 +270,31 @@ final class AnnouncedTags implements RegistryWriter.Part {
   /**
    * Applies the saved products until the tags have been read. A saved drain names its product, so
    * the API would otherwise not find it directly after a start.
+   *
+   * @param drained the saved drains, which name the products if a power failure has lost them
    */
-  void assumeProducts() {
-    List<String> names = NameRules.names(own.products());
+  void assumeProducts(Set<String> drained) {
+    boolean isSaved = !own.products().isEmpty();
+    List<String> names = isSaved ? NameRules.names(own.products()) : productsIn(drained);
     if (!isKnown() && !names.isEmpty()) {
-      registrations.assumeProducts(names, own.services());
+      registrations.assumeProducts(names, isSaved ? own.services() : drained);
     }
+  }
+
+  /** Returns the products in which the entries place the services that name none. */
+  private List<String> productsIn(Set<String> entries) {
+    Set<String> products = new TreeSet<>();
+    for (String entry : entries) {
+      String[] parts = ServiceTags.withoutPort(entry).split("/", 2);
+      if (parts.length == 2
+          && !Drains.isOfId(entry)
+          && registrations.all().stream()
+              .anyMatch(
+                  one -> one.service.name().equals(parts[1]) && one.service.product().isEmpty())) {
+        products.add(parts[0]);
+      }
+    }
+    return List.copyOf(products);
   }
 
   /**
@@ -342,10 +361,10 @@ final class AnnouncedTags implements RegistryWriter.Part {
    */
   Optional<Set<String>> products() {
     Set<String> products = new TreeSet<>(NameRules.names(own.products()));
-    products.addAll(registrations.products());
     if (announced == null && products.isEmpty()) {
       return Optional.empty();
     }
+    products.addAll(registrations.products());
     products.removeAll(own.added());
     products.addAll(registrations.index().trustedProducts());
     return Optional.of(products);

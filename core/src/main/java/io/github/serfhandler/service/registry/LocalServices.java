@@ -210,7 +210,7 @@ public final class LocalServices {
         registrations.checks.setSavedTimes(found.times());
       }
       parts.forEach(Runnable::run);
-      tags.assumeProducts();
+      tags.assumeProducts(drains.now().entries());
       if (found != null && found.isOfEarlierBoot()) {
         // Otherwise they would stay for as long as Docker is down.
         registrar.deregisterContainers();
@@ -542,7 +542,7 @@ public final class LocalServices {
       List<LocalService> resolved =
           configured.stream().map(one -> DefinitionResolver.restore(one, addresses)).toList();
       registrations.configure(resolved).forEach(tags::withdraw);
-      tags.assumeProducts();
+      tags.assumeProducts(drains.now().entries());
       announcer.newSettings(isAttached());
       for (Registration one : registrations.checked()) {
         if (!before.contains(one)) {

@@ -1733,6 +1733,25 @@ class LocalServicesTest {
     assertThat(open(folder).services()).extracting(ServiceState::drained).containsExactly(true);
   }
 
+  /** A power failure can empty the file that has the products. */
+  @Test
+  void aDrainAppliesAtOnceAlthoughTheSavedProductsAreLost(@TempDir Path folder) throws IOException {
+    LocalServices before = open(folder);
+    before.adopt(EMPTY);
+    before.registrar().register(service("api", "", 8080, false), Owner.TRUSTED);
+    before.drainer().drain("shop/web:8080", "", Owner.OPERATOR);
+    before.save();
+    Files.writeString(folder.resolve(".serf-handler/announced.json"), "");
+
+    LocalServices restarted = open(folder);
+    assertThat(restarted.services()).extracting(ServiceState::drained).containsExactly(true);
+    assertThat(restarted.registrar().ownProducts()).isEmpty();
+
+    restarted.drainer().undrain("web:8080");
+    restarted.adopt(EMPTY);
+    assertThat(restarted.services()).extracting(ServiceState::drained).containsExactly(false);
+  }
+
   @Test
   void savedProductsDoNotDecideTheProductOfANewService(@TempDir Path folder) {
     LocalServices before = open(folder);
