@@ -58,6 +58,16 @@ class ConnectionsIT {
   private static final Map<String, String> ROLES = Map.of(ServiceMetadata.ACTIVE_STANDBY, "true");
   private static final Map<String, String> TIMEOUT = Map.of(DrainTimeout.KEY, "30s");
 
+  /**
+   * Keeps an idle HTTP client in an old process. The default timeout of 10 s would end it while
+   * {@link HaproxyProcess#reload} waits to repeat a signal that HAProxy has missed.
+   */
+  private static final String KEEP_IDLE_CLIENTS =
+      """
+          option idle-close-on-response
+          timeout http-keep-alive 5m
+      """;
+
   private enum State {
     UP,
     FAILING,
@@ -376,11 +386,10 @@ class ConnectionsIT {
   private HaproxyProcess start(boolean hasMaster, boolean hasDaemon, State... states)
       throws Exception {
     snapshot = snapshot(states);
-    // The option keeps idle HTTP clients in an old process.
-    String option = mode == HaproxySettings.Mode.HTTP ? "    option idle-close-on-response\n" : "";
+    String options = mode == HaproxySettings.Mode.HTTP ? KEEP_IDLE_CLIENTS : "";
     Path file =
         Files.writeString(
-            dir.resolve("cfg"), HaproxySnapshots.render(settings(), snapshot) + option);
+            dir.resolve("cfg"), HaproxySnapshots.render(settings(), snapshot) + options);
     HaproxyProcess haproxy =
         hasMaster
             ? HaproxyProcess.start(file, dir, "-S", dir + "/m,mode,600")
