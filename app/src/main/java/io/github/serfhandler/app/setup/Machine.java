@@ -147,8 +147,10 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
    * unit that keeps crashing do not count.
    */
   public boolean isRestarting(String unit, Duration time) throws InterruptedException {
+    // The job is read first: if it ends between the two queries, the second one shows the start.
+    boolean hasJob = !property(unit, "Job").isEmpty();
     String micros = property(unit, "ActiveEnterTimestampMonotonic");
-    return !property(unit, "Job").isEmpty()
+    return hasJob
         || (micros.matches("[1-9][0-9]{0,14}")
             && System.nanoTime() - Long.parseLong(micros) * 1000 < time.toNanos()
             && restarts(unit) < 2);
