@@ -318,19 +318,31 @@ class CheckRunnerIT {
     }
   }
 
-  /** MariaDB blocks a host that repeatedly connects without logging in. */
+  /**
+   * MariaDB blocks a host that repeatedly connects without logging in. Linux completes the
+   * handshake by itself after 200 ms, so only a check that ends earlier can stay hidden.
+   */
   @Test
   void aServerDoesNotSeeThatItsPortIsChecked() throws Exception {
     InetAddress local = InetAddress.getLoopbackAddress();
-    try (ServerSocket server = new ServerSocket(0, 5, local)) {
-      for (int i = 0; i < 3; i++) {
+    int judged = 0;
+    while (judged < 3) {
+      try (ServerSocket server = new ServerSocket(0, 5, local)) {
+        long began = System.nanoTime();
         assertThat(run(CheckKind.TCP, "127.0.0.1:" + server.getLocalPort()).output())
             .isEqualTo("connected");
+        if (System.nanoTime() - began < Duration.ofMillis(190).toNanos()) {
+          assertThatNoConnectionIsWaiting(server);
+          judged++;
+        }
       }
-      try (Socket client = new Socket(local, server.getLocalPort());
-          Socket first = server.accept()) {
-        assertThat(first.getPort()).isEqualTo(client.getLocalPort());
-      }
+    }
+  }
+
+  private static void assertThatNoConnectionIsWaiting(ServerSocket server) throws Exception {
+    try (Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
+        Socket first = server.accept()) {
+      assertThat(first.getPort()).isEqualTo(client.getLocalPort());
     }
   }
 
