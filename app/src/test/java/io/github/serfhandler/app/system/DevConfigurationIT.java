@@ -49,6 +49,13 @@ class DevConfigurationIT {
     String export =
         cluster.err().lines().filter(line -> line.startsWith("  export ")).findAny().orElseThrow();
     Files.writeString(temp.resolve("value.json"), LARGE.indented());
+    Waiting.until(
+        "the peer port",
+        () -> {
+          PackagedProgram members = programs.shell(temp, export + "; serf members");
+          assertThat(members.status()).as(members.toString()).isZero();
+          assertThat(members.out()).containsPattern("dev1 .*config_peer=");
+        });
 
     PackagedProgram publish =
         programs.shell(temp, export + "; ./serf-handler config publish shop db --wait <value.json");
